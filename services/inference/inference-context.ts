@@ -21,6 +21,8 @@ export interface InferenceContext {
   readonly scratch: string;
   readonly buckets: InputBuckets;
   readonly downloads: InputDownloads;
+  /** The paths of the samples, tables and archives that the command has found in its arguments. */
+  readonly listedFiles: Set<string>;
   /** Aborted at Ctrl-C or SIGTERM. */
   readonly ending: AbortSignal;
   /** Registers a step that saves results if the command is stopped or fails. */
@@ -50,6 +52,7 @@ export async function withInferenceContext(
     scratch,
     buckets,
     downloads: new InputDownloads(buckets, scratch),
+    listedFiles: new Set(),
     ending: ending.signal,
     onUnfinished: (save) => void saves.push(save),
   };

@@ -132,3 +132,8 @@ export function resultFiles(out: string): ResultFiles {
     broker: path.join(out, '.thaw', 'broker'),
   };
 }
+
+/** All files and folders that a run can have in its output folder. */
+export function resultPaths(out: string): string[] {
+  return Object.values(resultFiles(out));
+}

@@ -3,8 +3,10 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
+import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { makeFolder } from '@thaw/common/system/write-file.ts';
 import { csvText } from '@thaw/common/text/csv-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type CheckedData, checkData, type FoundSample } from '@thaw/datasets/check-data.ts';
@@ -15,13 +17,16 @@ import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
 import { labelRulesOf, modalityOf, nounOf } from '@thaw/tasks/tasks.ts';
 import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
+import { isForeignFile } from '@thaw/terminal/command/local-paths.ts';
 import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
+import { isSameDestination, protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { progressLine } from '@thaw/terminal/progress-line.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { readAsTraining } from '../checking/read-as-training.ts';
+import { type JobFiles, jobFiles, listedInputs, namedInputs } from '../destinations/job-inputs.ts';
 import { readingText } from '../view/reading-text.ts';
 import { jobFileFor } from './job-to-run.ts';
 import { prepareFile } from './prepare-file.ts';
@@ -53,6 +58,7 @@ async function check(world: World, job: string, options: CheckOptions): Promise<
   const set = fieldOverrides(options);
   const file = path.resolve(world.cwd, job);
   const parsed = parseJobFile(await readJobText(file), job, set);
+  await requireDestinations(world, jobFiles(world, parsed, job), options);
   const { spec } = parsed.job;
   const { cacheDirectory, s3, hub } = world;
   const locations = { baseDirectory: path.dirname(file), cacheDirectory, s3, fetching: downloadReporter(world) };
@@ -67,7 +73,7 @@ async function check(world: World, job: string, options: CheckOptions): Promise<
   };
   const checking = { ...locations, model, decode: modalityOf(spec.task).openCheck ? undefined : decode };
   const checked = await checkData(spec, checking, onProgress).finally(() => line.clear());
-  if (list !== undefined) await writeFile(path.resolve(world.cwd, list), findingsCsv(checked));
+  if (list !== undefined) await writeOutput(path.resolve(world.cwd, list), findingsCsv(checked), 'writing --list');
   writeText(
     world.stdout,
     json
@@ -76,6 +82,29 @@ async function check(world: World, job: string, options: CheckOptions): Promise<
   );
   if (!checked.isEnough) world.exitWith(1);
   else if (preview !== undefined) await writePreview(world, { job, set }, path.resolve(world.cwd, preview));
+}
+
+/** Throws OutputConflict if an output would replace an input or the other output. */
+async function requireDestinations(world: World, given: JobFiles, options: CheckOptions): Promise<void> {
+  const [list, preview] = [options.list, options.preview].map((name) => name && path.resolve(world.cwd, name));
+  if (list && preview && !list.startsWith('/dev/') && isSameDestination(list, preview))
+    throw new ThawError('OutputConflict', '--preview: same file as --list; use separate files');
+  for (const [option, file, signature] of [
+    ['--list', list, /^"?id"?,"?set"?,"?reason\b/],
+    ['--preview', preview, /: samples<\/title>/],
+  ] as const) {
+    if (!file) continue;
+    const destination = { option, writes: [file], isForeign: await isForeignFile(file, signature) };
+    await protectInputs(world, destination, namedInputs(given));
+    if (destination.isForeign) await protectInputs(world, destination, () => listedInputs(given, world.cacheDirectory));
+  }
+}
+
+/** Writes in place, because the file may be a pipe or a device. Throws StorageFailed. */
+async function writeOutput(file: string, text: string, activity: string): Promise<void> {
+  await makeFolder(path.dirname(file))
+    .then(() => writeFile(file, text))
+    .catch(failStorage(file, activity));
 }
 
 interface JobArguments {
@@ -111,7 +140,7 @@ const standInSize = 32;
 async function writePreview(world: World, { job, set }: JobArguments, file: string): Promise<void> {
   const { previewPage } = await import('../checking/preview-page.ts');
   const prepared = await prepareFile(world, job, { set });
-  await writeFile(file, await previewPage(prepared));
+  await writeOutput(file, await previewPage(prepared), 'writing --preview');
   writeText(world.stderr, `wrote a preview of the preprocessed samples to ${file}\n`);
 }
 

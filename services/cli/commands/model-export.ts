@@ -6,11 +6,12 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { type Format, formatNames } from '@thaw/graph/export-formats.ts';
 import { openForExport } from '@thaw/inference/model/open-for-export.ts';
-import type { ExportableModel } from '@thaw/models/exportable-model.ts';
+import { doing, type ExportableModel } from '@thaw/models/exportable-model.ts';
 import { onnxFilesOf } from '@thaw/models/onnx/onnx-files.ts';
 import { requireFormats } from '@thaw/models/require-formats.ts';
 import { writeFormats } from '@thaw/models/write-model.ts';
 import { type ResultFiles, resultFiles } from '@thaw/results/result-files.ts';
+import { requireWritableFolder } from '@thaw/terminal/command/local-paths.ts';
 import { shownPath } from '@thaw/terminal/command/paths.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
@@ -42,8 +43,9 @@ async function exportModel(world: World, out: string, formats: readonly Format[]
   const folder = path.resolve(world.cwd, out);
   const model: ExportableModel = await openForExport(folder);
   withFlagNames(() => requireFormats(model, formats));
-  await writeFormats(folder, model, { formats, endedAt: systemClock.wall() });
   const files = resultFiles(folder);
+  await requireWritableFolder(files.modelFolder, doing);
+  await writeFormats(folder, model, { formats, endedAt: systemClock.wall() });
   const written = [...new Set(formats)].flatMap((format) =>
     format === 'onnx' ? onnxFilesOf(folder, model) : fileOf(files, format),
   );

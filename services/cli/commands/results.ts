@@ -9,6 +9,7 @@ import { defaultClaim, resultFolder } from '@thaw/cluster/names.ts';
 import { claimOf } from '@thaw/cluster/result-location.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { claimOutput, type JobMarker, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { mainMetric, metricText } from '@thaw/results/metric-text.ts';
@@ -37,6 +38,7 @@ import { digestsOfExisting } from '../cluster/workspace/local-digests.ts';
 import type { Workspace } from '../cluster/workspace/open-workspace.ts';
 import type { StoredResult } from '../cluster/workspace/serve-workspace.ts';
 import { withWorkspace } from '../cluster/workspace/with-workspace.ts';
+import { requireOutputFolder } from '../destinations/run-destination.ts';
 import { readStoppedRun } from '../job-control/stopped-run.ts';
 import { statusLines } from '../view/status-lines.ts';
 
@@ -127,13 +129,14 @@ async function requireUnused({ name, kubectl }: ObjectRef): Promise<void> {
   }
 }
 
-async function download(world: World, job: string, options: ResultsOptions): Promise<void> {
+/** `argument` is the name or file that the user gave, which differs from `job` for a sweep's best trial. */
+async function download(world: World, job: string, options: ResultsOptions, argument = job): Promise<void> {
   const [, base = job, number = ''] = numberedNamePattern.exec(job) ?? [];
   const named = await nameOnCluster(world, base, options);
   const isJob = named.resource === resource;
   const found = number === '' && isJob ? await readJob(named).catch(() => null) : null;
   const best = found || number !== '' ? null : await bestTrial(world, named);
-  if (best !== null) return download(world, best, options);
+  if (best !== null) return download(world, best, options, argument);
   if (found?.status && terminalCondition(found) === null && found.status.repeat?.served === undefined) {
     const how = `\`thaw status ${named.name} --kube${named.kubectl.flags}\` shows its progress`;
     throw new ThawError('SourceNotFound', `${named.name} has no trained model yet; ${how}`);
@@ -144,6 +147,7 @@ async function download(world: World, job: string, options: ResultsOptions): Pro
     options.out === undefined && !options.overwrite
       ? await downloadFolder(path.resolve(world.cwd, 'out', name))
       : path.resolve(world.cwd, options.out ?? path.join('out', name));
+  await requireOutputFolder(world, out, (await fileSize(path.resolve(world.cwd, argument))) ? [argument] : []);
   const { image } = options;
   await withWorkspace(world, named.kubectl, { claim, image }, (workspace) =>
     copy(world, workspace, { name, out, options }),

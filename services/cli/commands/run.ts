@@ -12,8 +12,10 @@ import { runsOf } from '@thaw/coordinator/repeat/conclude-run.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
 import { runName } from '@thaw/job/run-names.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
 import { addFieldOptions, fieldOverrides, listenAddress, positiveInteger } from '@thaw/terminal/command/options.ts';
 import { outputFolder, shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
+import { protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
 import { watchSignals } from '@thaw/terminal/command/signals.ts';
 import { assignGpus, availableGpu } from '@thaw/terminal/command/trainer-gpus.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -21,6 +23,8 @@ import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { addClusterOptions } from '../cluster/cluster-options.ts';
 import { trainOnCluster } from '../cluster/run-on-cluster.ts';
+import { jobFiles, namedInputs } from '../destinations/job-inputs.ts';
+import { protectFromPruning, requireRunDestination } from '../destinations/run-destination.ts';
 import type { Child } from '../processes/child.ts';
 import { startDetached } from '../processes/detached.ts';
 import { isForSweep, sweepFolder, sweepLocally } from '../sweep/sweep-command.ts';
@@ -159,11 +163,7 @@ async function trainLocally(
   const options = { ...given, ...overrides, set: [...inherited, ...given.set] };
   if (notice) view.warn(notice);
   if (warning) view.warn(warning);
-  const configuredOut = outputFolder(world, parsed, options.resume ?? options.out);
-  const isNextRun = parsed.job.spec.repeat !== undefined && options.resume === undefined;
-  const out = isNextRun
-    ? await nextRunFolder(world, configuredOut, systemClock.wall()).catch(toThawError)
-    : configuredOut;
+  const out = await runFolder(world, parsed, jobFile, options).catch(toThawError);
   if (out instanceof ThawError) return refused(out);
   const children: Child[] = [];
   const stopping = watchSignals(env, () => {
@@ -187,6 +187,24 @@ async function trainLocally(
   return withExportChecks(world, out, ending, view);
 }
 
+/** Returns the run's output folder, after checking it for a new run. Throws OutputConflict or StorageFailed. */
+async function runFolder(
+  world: World,
+  parsed: ParsedJob,
+  jobFile: string | null,
+  options: RunOptions,
+): Promise<string> {
+  const configured = outputFolder(world, parsed, options.resume ?? options.out);
+  if (jobFile === null || options.resume !== undefined) return configured;
+  const { repeat } = parsed.job.spec;
+  const out = repeat ? await nextRunFolder(world, configured, systemClock.wall()) : configured;
+  const given = jobFiles(world, parsed, jobFile);
+  const certificates = options.certs ?? world.env.THAW_CERTS;
+  await requireRunDestination(world, out, certificates ? { ...given, files: [jobFile, certificates] } : given);
+  if (repeat) await protectFromPruning(world, { link: configured, out, keep: repeat.keep }, given);
+  return out;
+}
+
 /**
  * Restarts this command in the background. Returns 0 once the run has started, or the exit status if it fails to start.
  */
@@ -198,6 +216,13 @@ async function runDetached(world: World, file: string | undefined, options: RunO
     ? outputFolder(world, parsed, options.resume ?? options.out)
     : await sweepFolder(world, file, options);
   const log = `${out}.log`;
+  await requireWritableFile(log, "writing the run's log");
+  if (file !== undefined)
+    await protectInputs(
+      world,
+      { option: '--out', writes: [log] },
+      parsed ? namedInputs(jobFiles(world, parsed, file)) : [file],
+    );
   const started = await startDetached(world, log);
   if (!started.isUnderWay) {
     writeText(world.stderr, started.output);

@@ -1,12 +1,17 @@
 // The commands `thaw runs`, which lists the runs in a folder, and `thaw runs compare`, which writes an HTML comparison
 // of runs or of a sweep's trials.
 
+import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { metricTitle } from '@thaw/results/metric-text.ts';
+import { resultPaths } from '@thaw/results/result-files.ts';
+import { ownSweepFiles, sweepFiles } from '@thaw/results/sweep-files.ts';
+import { isForeignFile } from '@thaw/terminal/command/local-paths.ts';
 import { shownPath } from '@thaw/terminal/command/paths.ts';
+import { protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { defaultColumns, elideEnd } from '@thaw/terminal/text-columns.ts';
@@ -39,10 +44,30 @@ function compareCommand(world: World): Command {
     .option('-o, --output <file>', 'HTML file to write', 'runs.html')
     .action(async (folders: readonly string[], { output }: { readonly output: string }) => {
       const file = path.resolve(world.cwd, output);
+      const destination = {
+        option: '--output',
+        writes: [file],
+        isForeign: await isForeignFile(file, /^<!doctype html>/i),
+      };
+      await protectInputs(
+        world,
+        destination,
+        folders.flatMap((folder) => runInputs(path.resolve(world.cwd, folder))),
+      );
       const page = comparePage(await comparison(world, folders, path.dirname(file)));
       await writeFileAtomic(file, page, 'writing the comparison page');
       writeText(world.stdout, `${plainText(shownPath(world, file))}\n`);
     });
+}
+
+/** A sweep's own report is a comparison page, so it may be written again. */
+function runInputs(out: string): string[] {
+  const { record, page, trials } = sweepFiles(out);
+  if (!existsSync(record)) return resultPaths(out);
+  const ofTrials = existsSync(trials)
+    ? readdirSync(trials).flatMap((name) => resultPaths(path.join(trials, name)))
+    : [];
+  return [...resultPaths(out).filter((file) => file !== page), ...ownSweepFiles(out), ...ofTrials];
 }
 
 async function comparison(world: World, folders: readonly string[], page: string) {

@@ -12,10 +12,8 @@ import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { withTemporaryFolder } from '@thaw/common/system/write-file.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
-import { InputLedger } from '@thaw/datasets/formats/accounting/input-ledger.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
 import { isSweep, parseSweep } from '@thaw/sweep/parse-sweep.ts';
-import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { readJobText } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { progressLine } from '@thaw/terminal/progress-line.ts';
@@ -29,6 +27,7 @@ import { hubModelOf } from '../cluster/workspace/hub-model-files.ts';
 import type { Received } from '../cluster/workspace/serve-workspace.ts';
 import { type SourceFiles, sourceFiles } from '../cluster/workspace/source-files.ts';
 import { withWorkspace } from '../cluster/workspace/with-workspace.ts';
+import { readOptionsOf } from '../destinations/job-inputs.ts';
 import { readSweepFile } from '../sweep/read-sweep.ts';
 
 interface UploadOptions extends ClusterTarget {
@@ -94,16 +93,11 @@ interface Prepared extends SourceFiles {
 }
 
 async function filesOf(world: World, parsed: ParsedJob, baseDirectory: string): Promise<Prepared[]> {
-  const { data, task } = parsed.job.spec;
-  const reading = { columns: data.columns, encoding: data.encoding, of: modalityOf(task) };
-  const locations = { baseDirectory, cacheDirectory: world.cacheDirectory, ...reading };
+  const locations = { baseDirectory, cacheDirectory: world.cacheDirectory };
   const prepared: Prepared[] = [];
   for (const source of fileSources(parsed)) {
     if (isInClusterFolder(source)) continue;
-    // The previous task, which `retention` monitors, is always a classification task.
-    const labels = source.field[1] === 'retention' ? 'classes' : objectiveOf(task).labels;
-    const ledger = new InputLedger({ ignore: data.ignore, skipsRows: true });
-    const found = await sourceFiles(source, { ...locations, labels, ledger });
+    const found = await sourceFiles(source, { ...locations, ...readOptionsOf(parsed, source) });
     prepared.push({ source: source.location, location: source.location, ...found });
   }
   return prepared;

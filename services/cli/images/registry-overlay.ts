@@ -23,14 +23,18 @@ export async function writeOverlay(
   images: Readonly<Record<ImageName, PushedImage>>,
   architecture = ownArchitecture,
 ): Promise<string> {
-  const file = path.join(folder, 'kustomization.yaml');
+  const { kustomization: file, values } = overlayFiles(folder);
   await mkdir(folder, { recursive: true });
   const isDefault = architecture === defaultArchitecture;
   const selector = isDefault ? '' : `nodeSelector: {kubernetes.io/arch: ${architecture}}\n`;
   const patches = isDefault ? '' : architecturePatches(architecture);
   await writeFile(file, overlayText(path.relative(folder, base), images) + patches);
-  await writeFile(path.join(folder, 'helm-values.yaml'), valuesText(images) + selector);
+  await writeFile(values, valuesText(images) + selector);
   return file;
+}
+
+export function overlayFiles(folder: string) {
+  return { kustomization: path.join(folder, 'kustomization.yaml'), values: path.join(folder, 'helm-values.yaml') };
 }
 
 /** Extra patches for a non-default CPU architecture. CLI commands read the architecture from the ConfigMap. */

@@ -30,6 +30,7 @@ import { watchSignals } from '@thaw/terminal/command/signals.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { ulid } from 'ulid';
 import type { RunOptions } from '../commands/run-options.ts';
+import { requireRunDestination } from '../destinations/run-destination.ts';
 import type { Child } from '../processes/child.ts';
 import { comparePage } from '../runs/compare-page.ts';
 import { sweepComparison } from '../runs/sweep-comparison.ts';
@@ -64,6 +65,8 @@ export async function runSweep(
 
 async function startSweep(world: World, given: ReadSweep, { out, overwrite }: SweepOptions): Promise<SweepRecord> {
   const parsed = parseSweep(given);
+  const files = given.named ? [given.fileName, given.named.fileName] : [given.fileName];
+  await requireRunDestination(world, out, { jobs: jobsOfValues(parsed), files, baseDirectory: given.baseDir });
   await refuseUnfinished(world, { out, overwrite });
   const shape = await prepareSweep(world, given, parsed);
   const jobDigest = digestOfJson({ text: given.text, named: given.named?.text ?? null, set: given.set });

@@ -44,7 +44,7 @@ export async function claimOutput(out: string, claim: ClaimOptions): Promise<voi
   const { jobMark } = resultFiles(out);
   const folder = path.dirname(jobMark);
   // Check before writing anything: not even a lock file belongs in an unrelated folder.
-  if ((await readJobMarker(jobMark)) === null) await refuseForeign(out, path.basename(folder));
+  await refuseForeign(out);
   await makeFolder(folder).catch(failStorage(out, 'preparing the output folder'));
   await withLockFile(path.join(folder, 'claim'), () => claimLocked(out, claim));
 }
@@ -102,19 +102,29 @@ async function claimLocked(out: string, claim: ClaimOptions): Promise<void> {
 
 /** Removes an earlier run's files so that they are not mistaken for this run's. Content-addressed blobs stay. */
 async function removeEarlier(out: string): Promise<void> {
-  await removeExport(out);
-  const { events, logs, broker, givenJob, dataset, coordinator, token } = resultFiles(out);
-  for (const leftover of [events, logs, broker, givenJob, dataset, coordinator, token, ...ownSweepFiles(out)])
+  for (const leftover of [...exportPaths(out), ...recordPaths(out)])
     await rm(leftover, { recursive: true, force: true });
 }
 
-/** Removes the exported files. The report goes first, because its presence marks the export as complete. */
 export async function removeExport(out: string): Promise<void> {
+  for (const leftover of exportPaths(out)) await rm(leftover, { recursive: true, force: true });
+}
+
+/** The files and folders that a new run may delete in its output folder. */
+export function replacedPaths(out: string): string[] {
+  return [...exportPaths(out), ...recordPaths(out), resultFiles(out).blobs];
+}
+
+/** The report is removed first, because its presence marks the export as complete. */
+function exportPaths(out: string): string[] {
   const { report, page, card, labels, preprocessing, calibration, thresholds, questions, ...more } = resultFiles(out);
   const sidecars = [page, card, labels, preprocessing, calibration, thresholds, questions, more.badSamples];
-  for (const leftover of [report, ...sidecars, more.modelFolder, more.testedFold, more.trained]) {
-    await rm(leftover, { recursive: true, force: true });
-  }
+  return [report, ...sidecars, more.modelFolder, more.testedFold, more.trained];
+}
+
+function recordPaths(out: string): string[] {
+  const { events, logs, broker, givenJob, dataset, coordinator, token } = resultFiles(out);
+  return [events, logs, broker, givenJob, dataset, coordinator, token, ...ownSweepFiles(out)];
 }
 
 /** Removes the checkpoints, other blobs and the saved dataset, which are needed only to resume and can be large. */
@@ -135,8 +145,11 @@ export function readJobMarker(file: string): Promise<JobMarker | null> {
   return readRecord(file, markVersion, "reading the output folder's job marker");
 }
 
-/** Rejects a folder with unrelated files, even with --overwrite. */
-async function refuseForeign(out: string, thawFolderName: string): Promise<void> {
+/** Rejects a folder that has files but no job marker, even with --overwrite. */
+export async function refuseForeign(out: string): Promise<void> {
+  const { jobMark } = resultFiles(out);
+  if ((await readJobMarker(jobMark)) !== null) return;
+  const thawFolderName = path.basename(path.dirname(jobMark));
   const entries = await readdir(out).catch((thrown: NodeJS.ErrnoException) => {
     if (thrown.code === 'ENOENT') return [];
     throw storageFailed(thrown, out, 'preparing the output folder');

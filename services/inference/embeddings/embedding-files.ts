@@ -25,7 +25,7 @@ function isParquet(name: string): boolean {
   return /\.parquet$/i.test(name);
 }
 
-function embeddingFileNames(name: string): string[] {
+export function embeddingFileNames(name: string): string[] {
   return isNpy(name) ? [name, ...Object.values(npySidecars(name))] : [name];
 }
 

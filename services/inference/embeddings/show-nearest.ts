@@ -13,6 +13,7 @@ import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { nearestPage, type ShownSample } from '@thaw/pages/nearest-page.ts';
 import { makeThumbnails, type Thumbnail } from '@thaw/pages/report/page/thumbnails.ts';
 import { readText } from '@thaw/tasks/modalities/texts/read-text.ts';
+import { protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { padToWidth, plainText } from '@thaw/terminal/display-width.ts';
 import { defaultColumns, elideEnd, elideStart, widest } from '@thaw/terminal/text-columns.ts';
@@ -54,7 +55,10 @@ export async function showNearest(
   options: NearestOptions,
 ) {
   const { world } = work;
-  if (options.page !== undefined) await requirePage(world.cwd, options.page);
+  if (options.page !== undefined) {
+    await requirePage(world.cwd, options.page);
+    await protectInputs(world, { option: '--page', writes: [options.page] }, [name, ...names]);
+  }
   const opened = await openEmbeddingSet(await embeddingsBase(work, name), name);
   const set = {
     ...opened,

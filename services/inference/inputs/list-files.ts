@@ -35,6 +35,8 @@ export interface ListFilesOptions extends ListingResources {
   readonly columns?: ColumnNames | undefined;
   /** Whether each row contains a text pair. */
   readonly hasPairs?: boolean | undefined;
+  /** Receives the paths of the samples, and of the files that describe them. */
+  readonly listedFiles?: Set<string>;
   /** Called with each warning about a table's time ranges. */
   readonly warn?: (warning: string) => void;
 }
@@ -52,6 +54,7 @@ export async function listFiles(
     if (typeof found === 'string') unreadable.push({ name, reason: found });
     else for (const one of found) files.push(one);
   }
+  for (const { file } of files) options.listedFiles?.add(file);
   return { files, unreadable };
 }
 
@@ -67,7 +70,7 @@ async function samplesNamed(name: string, options: ListFilesOptions, of: SampleF
     : found.map((one) => (isMountedPath(one.name) ? { ...one, name: mountedAddress(one.name) } : one));
 }
 
-type TableOptions = PieceOptions & Pick<ListFilesOptions, 'warn'>;
+type TableOptions = PieceOptions & Pick<ListFilesOptions, 'warn' | 'listedFiles'>;
 
 async function samplesAt(name: string, file: string, options: TableOptions): Promise<NamedFile[] | string> {
   const { of } = options;
@@ -90,6 +93,7 @@ export const tableExtensions: ReadonlySet<string> = new Set(['.csv', '.tsv', '.j
 export async function samplesIn(file: string, name: string, options: TableOptions): Promise<NamedFile[]> {
   const ledger = new InputLedger();
   const { samples, warnings } = await listPieces(file, name, { ...options, ledger });
+  for (const used of ledger.usedFiles) options.listedFiles?.add(used);
   // Labels are unused on purpose.
   const unused = new Set(withAddresses(unusedWarnings(ledger)));
   if (options.of.hasTimeRanges) for (const warning of warnings) if (!unused.has(warning)) options.warn?.(warning);

@@ -39,12 +39,13 @@ export async function listInputs(
   return { files: listed.flatMap(({ files }) => files), unreadable: listed.flatMap(({ unreadable }) => unreadable) };
 }
 
-export function listingOptions({ world, scratch, buckets }: InferenceContext): ListFilesOptions {
+export function listingOptions({ world, scratch, buckets, listedFiles }: InferenceContext): ListFilesOptions {
   return {
     cwd: world.cwd,
     cacheDirectory: scratch,
     indexDirectory: world.cacheDirectory,
     buckets,
+    listedFiles,
     warn: (warning) => writeText(world.stderr, `warning: ${warning}\n`),
   };
 }

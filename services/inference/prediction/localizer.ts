@@ -13,7 +13,8 @@ import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
 import { instanceIdMap } from '@thaw/tasks/objectives/instance-segmentation/instance-id-map.ts';
 import type { PredictionContext } from '@thaw/tasks/objectives/objective.ts';
 import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
-import { requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
+import { requireWritableFolder } from '@thaw/terminal/command/local-paths.ts';
+import { isSameDestination } from '@thaw/terminal/command/protect-inputs.ts';
 import { fileOrRange, localAccess, type NamedFile, sampleBytes } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { SampleLocation } from '../process/messages.ts';
@@ -60,13 +61,17 @@ export async function createLocalizer(
   const modality = modalityOf(result.task);
   requireApplicable(options, result.task);
   const folders = { draw: options.draw, masks: options.masks };
-  if (folders.draw && folders.masks && path.resolve(cwd, folders.draw) === path.resolve(cwd, folders.masks)) {
+  if (
+    folders.draw &&
+    folders.masks &&
+    isSameDestination(path.resolve(cwd, folders.draw), path.resolve(cwd, folders.masks))
+  ) {
     const expected = 'use separate folders, because the file names would collide';
     throw new ThawError('OutputConflict', `--masks: same folder as --draw; ${expected}`);
   }
   for (const folder of Object.values(folders)) {
     if (!folder) continue;
-    await requireWritableFile(path.resolve(cwd, folder, 'image.png'), 'writing the predictions');
+    await requireWritableFolder(path.resolve(cwd, folder), 'writing the predictions');
     await mkdir(path.resolve(cwd, folder), { recursive: true });
   }
   const scoreMin = options.score ?? result.confidenceThreshold;
@@ -136,7 +141,7 @@ function requireApplicable(options: LocalizationOptions, task: TaskName): void {
 }
 
 /** Generates a unique file name for each image by numbering duplicates. */
-function uniqueNames(): (name: string) => string {
+export function uniqueNames(): (name: string) => string {
   /** Maps each used stem to its last numeric suffix. */
   const used = new Map<string, number>();
   return (name) => {

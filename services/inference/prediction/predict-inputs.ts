@@ -24,9 +24,11 @@ import type { DeviceChoice } from '../model/device-choice.ts';
 import { openTrainedModel, type TrainedModel } from '../model/open-trained-model.ts';
 import { openOutput } from '../outputs/open-output.ts';
 import type { OutputFile } from '../outputs/output-file.ts';
+import { protectInferenceInputs } from '../outputs/protect-inference-inputs.ts';
 import { ResultJournal } from '../outputs/result-journal.ts';
 import { runInferenceSession } from './inference-session.ts';
 import { createLocalizer } from './localizer.ts';
+import { csvDestinations, drawingDestinations, errorsSuffix } from './prediction-destinations.ts';
 import { PredictionView, type SavedPrediction, type ViewOptions } from './prediction-view.ts';
 import { type NamedPrediction, predictionsCsv } from './predictions-csv.ts';
 
@@ -46,6 +48,8 @@ export async function predictInputs(
   const options = withPartNames(given, world.cwd);
   const { csv, part } = options;
   const result = await openPredictor(world, out);
+  const tables = await csvDestinations(context, csv, part);
+  await protectInferenceInputs(context, tables, { model: out, names });
   const output =
     csv === undefined
       ? null
@@ -54,6 +58,8 @@ export async function predictInputs(
   const listed = await listPredicted(context, result, names, options);
   const unreadable = new UnreadableSamples(world, listed.unreadable);
   const samples = samplesInPart(listed.files, part);
+  const drawings = await drawingDestinations(context, result, options, samples);
+  await protectInferenceInputs(context, [...tables, ...drawings], { model: out, names });
   downloads.expect(samples);
   const view = new PredictionView(world, result, options);
   context.onUnfinished(() => view.printTable());
@@ -157,7 +163,7 @@ function writeCsv(output: OutputFile, journal: ResultJournal<SavedPrediction>): 
 
 /** A part also stores its `errors`, because a pod's log may be gone when its output is read. */
 async function writePart(output: OutputFile, journal: ResultJournal<SavedPrediction>, errors: string): Promise<void> {
-  const name = `${output.name}.errors.jsonl`;
+  const name = output.name + errorsSuffix;
   // If deletion is denied, the journal warns about it.
   if (output.partial.shown !== null)
     await (errors ? output.write({ name, chunks: [errors] }) : output.remove(name).catch(() => undefined));

@@ -135,8 +135,12 @@ export async function writeSegments(
       return { video: { name: video.name, path: pathFrom(folder, video), seconds }, moments: video.moments };
     }),
   );
-  const page = path.join(folder, 'moments.html');
-  await writeFileAtomic(path.join(folder, 'moments.csv'), segmentsCsv(videos, folder), activity);
+  const { table, page } = segmentFiles(folder);
+  await writeFileAtomic(table, segmentsCsv(videos, folder), activity);
   await writeFileAtomic(page, segmentsPage(name, shown), activity);
   return page;
+}
+
+export function segmentFiles(folder: string) {
+  return { table: path.join(folder, 'moments.csv'), page: path.join(folder, 'moments.html') };
 }

@@ -33,8 +33,18 @@ interface SourceFileOptions extends Partial<SampleReadOptions> {
 /** Lists the files. Throws SourceNotFound or the source's validation errors. */
 export async function sourceFiles(
   source: JobSource,
-  { baseDirectory, cacheDirectory, of = anySample, ...options }: SourceFileOptions,
+  { cacheDirectory, ...options }: SourceFileOptions,
 ): Promise<SourceFiles> {
+  const { main, isFolder, paths } = await sourcePaths(source, options);
+  const nameOf = (file: string): string => remotePath(file, { baseDirectory: options.baseDirectory, main });
+  return { isFolder, files: await offeredFiles(paths, { source: main, cacheDirectory }, nameOf) };
+}
+
+/** Like sourceFiles(), but returns absolute paths and computes no digests. */
+export async function sourcePaths(
+  source: JobSource,
+  { baseDirectory, of = anySample, ...options }: Partial<SampleReadOptions> & Pick<SourceFileOptions, 'baseDirectory'>,
+) {
   const main = path.resolve(baseDirectory, source.location);
   const field = source.field.join('.');
   const found = await stat(main).catch((cause: unknown) => {
@@ -45,10 +55,7 @@ export async function sourceFiles(
   });
   const isFolder = source.kind === 'data' && found?.isDirectory() === true;
   const resolved = found ? new DataPath(main, { field, isFile: found.isFile() }) : await DataPath.at(main, field);
-  const paths = [...(await filesToSend(source, resolved, { of, ...options }))];
-  const nameOf = (file: string): string => remotePath(file, { baseDirectory, main });
-  const files = await offeredFiles(paths, { source: main, cacheDirectory }, nameOf);
-  return { isFolder, files };
+  return { main, isFolder, paths: [...(await filesToSend(source, resolved, { of, ...options }))] };
 }
 
 async function filesToSend(

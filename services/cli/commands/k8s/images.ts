@@ -5,7 +5,9 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { version } from '@thaw/common/system/version.ts';
 import { ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
+import { requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
 import { typedPath } from '@thaw/terminal/command/paths.ts';
+import { protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
@@ -15,7 +17,7 @@ import { buildImage } from '../../images/build-image.ts';
 import { type Builder, type BuilderName, builderNames, findBuilder } from '../../images/builder.ts';
 import { type ImageName, images } from '../../images/image-list.ts';
 import { hasCuda } from '../../images/image-parts.ts';
-import { type PushedImage, writeOverlay } from '../../images/registry-overlay.ts';
+import { overlayFiles, type PushedImage, writeOverlay } from '../../images/registry-overlay.ts';
 
 /** The default base image: the newest Node.js release line that Thaw supports, with glibc and libstdc++. */
 const baseDefault = 'node:22-bookworm-slim';
@@ -106,6 +108,12 @@ async function push(
   options: ImageOptions & { readonly overlay?: string },
 ): Promise<void> {
   const { tag, json, overlay } = options;
+  const base = path.join(manifests, 'base');
+  const folder =
+    overlay === undefined ? path.join(manifests, 'overlays', 'registry') : path.resolve(world.cwd, overlay);
+  const writes = Object.values(overlayFiles(folder));
+  for (const file of writes) await requireWritableFile(file, 'writing --overlay');
+  await protectInputs(world, { option: '--overlay', writes }, [overlayFiles(base).kustomization]);
   const builder = await findBuilder(options.with, world.env);
   const pushed: [ImageName, PushedImage][] = [];
   for (const { name } of images) {
@@ -118,9 +126,7 @@ async function push(
     if (tag === tagDefault && (await isOfThisBuild(builder, name))) await pushTag(versionTag);
   }
   const named = Object.fromEntries(pushed) as Record<ImageName, PushedImage>;
-  const folder =
-    overlay === undefined ? path.join(manifests, 'overlays', 'registry') : path.resolve(world.cwd, overlay);
-  const file = await writeOverlay(folder, path.join(manifests, 'base'), named);
+  const file = await writeOverlay(folder, base, named);
   const names = pushed.map(([, { repository, digest }]) => `${repository}@${digest}`);
   const chosen = overlay === undefined ? '' : ` --overlay ${typedPath(world, folder)}`;
   const text = `${[...names, '', `next: ${world.command} k8s install${chosen}`].join('\n')}\n`;

@@ -1,0 +1,57 @@
+// Checks the output folder of a new local run or sweep, before its model and dataset are prepared.
+
+import path from 'node:path';
+import { uncheckedFileSources } from '@thaw/cluster/job-sources.ts';
+import { escapesFolder } from '@thaw/common/system/leads-out.ts';
+import { refuseForeign, replacedPaths } from '@thaw/coordinator/output/output-folder.ts';
+import { runsOf } from '@thaw/coordinator/repeat/conclude-run.ts';
+import { runsToRemove } from '@thaw/job/run-names.ts';
+import { requireWritableFolder } from '@thaw/terminal/command/local-paths.ts';
+import { protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
+import type { World } from '@thaw/terminal/command/world.ts';
+import { type JobFiles, listedInputs, namedInputs } from './job-inputs.ts';
+
+const option = '--out';
+
+/** Checks that a run can claim the folder without deleting these inputs. Throws OutputConflict or StorageFailed. */
+export async function requireOutputFolder(world: World, out: string, inputs: readonly string[]): Promise<void> {
+  await requireWritableFolder(out, 'preparing the output folder');
+  await refuseForeign(out);
+  await protectInputs(world, { option, deletes: replacedPaths(out) }, inputs);
+}
+
+/** The same for all files of a job. */
+export async function requireRunDestination(world: World, out: string, given: JobFiles): Promise<void> {
+  await requireOutputFolder(world, out, namedInputs(given));
+  const isInDataset = given.jobs
+    .flatMap(uncheckedFileSources)
+    .some(({ kind, location }) => kind === 'data' && isBelow(path.resolve(given.baseDirectory, location), out));
+  const deletes = replacedPaths(out);
+  // A dataset that contains the output folder also lists the earlier run's reports, which the user wants replaced.
+  const reports = new Set(isInDataset ? deletes : []);
+  await protectInputs(world, { option, deletes }, async () =>
+    (await listedInputs(given, world.cacheDirectory)).filter((file) => !reports.has(file)),
+  );
+}
+
+interface NextRun {
+  /** The symlink to the served run. */
+  readonly link: string;
+  readonly out: string;
+  readonly keep: number;
+}
+
+/** Throws OutputConflict if a recurring job reads one of the old runs that it removes when it ends. */
+export async function protectFromPruning(world: World, { link, out, keep }: NextRun, given: JobFiles): Promise<void> {
+  const pruned = runsToRemove([...(await runsOf(link)), path.basename(out)], keep, null);
+  const deletes = pruned.map((run) => path.join(path.dirname(link), run));
+  await protectInputs(world, { option, deletes }, async () => {
+    const inputs = [...namedInputs(given), ...(await listedInputs(given, world.cacheDirectory))];
+    // A job may continue from its served model, which each run is meant to replace.
+    return inputs.filter((file) => file !== link && !isBelow(path.join(link, 'model'), file));
+  });
+}
+
+function isBelow(folder: string, location: string): boolean {
+  return !escapesFolder(path.relative(folder, location));
+}
