@@ -65,6 +65,24 @@ const readMillisecondsMax = 24 * 3_600_000;
 /** Suffix of the empty lock files that decide which trainer on a host downloads a blob. */
 const lockSuffix = '.lock';
 
+/**
+ * The names of Thaw's entries in folders that a dataset or a project may have too. THAW_CACHE can be any folder, so
+ * other files there are neither listed nor removed.
+ */
+const ownNames: ReadonlyMap<string, RegExp> = new Map([
+  [maskSummaryFolder, /^[0-9a-f]{32}$/],
+  [tarFolder, /-[0-9a-f]{12}$/],
+  [cutFolder, /\.(rows|manifest)$/],
+  [writtenFolder, /\.texts$/],
+  ['images', /^thaw(-trainer)?(\.\d+)?$/],
+  ['examples', /-v\d+$/],
+  ['sources', /^([0-9a-f]{40}|[0-9a-f]{64}|addresses|hub)$/],
+]);
+
+function isOwnEntry({ kind, name }: Pick<CacheEntry, 'kind' | 'name'>): boolean {
+  return name.endsWith(partSuffix) || (ownNames.get(kind)?.test(name) ?? true);
+}
+
 /** Lists the entries by kind, most recently used first. `now` is a Date.now() timestamp. */
 export async function readCache(cacheDirectory: string, now: number): Promise<CacheContents> {
   const folder = stageFolder(cacheDirectory);
@@ -142,7 +160,7 @@ async function fileEntries(
   for (const name of names.sort()) {
     const file = path.join(folder, name);
     const found = await stat(file).catch(() => null);
-    if (!found || name.endsWith(lockSuffix)) continue;
+    if (!found || name.endsWith(lockSuffix) || !isOwnEntry({ kind, name })) continue;
     const isPart = name.endsWith(partSuffix);
     const title = isPart ? `${name} (unfinished)` : name.replace(/^sha256-/, 'sha256:');
     const isRemovable = !isPart || now - found.mtimeMs > writtenMillisecondsMax;
@@ -193,6 +211,7 @@ async function otherEntries(cacheDirectory: string): Promise<CacheEntry[]> {
   for (const { name: kind } of folders.filter((one) => !one.isFile() && !separatelyListedFolders.has(one.name))) {
     const own: CacheEntry[] = [];
     for (const name of (await readdir(path.join(cacheDirectory, kind)).catch(() => [])).sort()) {
+      if (!isOwnEntry({ kind, name })) continue;
       const { bytes, changedAt } = await sizeOf(path.join(cacheDirectory, kind, name), counted);
       own.push({ kind, name, bytes, usedAt: changedAt, isRemovable: false });
     }

@@ -149,12 +149,13 @@ describe('thaw cache', () => {
 
   it('counts a hard-linked file once', async () => {
     const sources = path.join(folder, 'cache', 'sources');
-    for (const name of ['aa', 'bb']) await mkdir(path.join(sources, name), { recursive: true });
-    await writeFile(path.join(sources, 'aa', 'shard.bin'), 'x'.repeat(1000));
-    await link(path.join(sources, 'aa', 'shard.bin'), path.join(sources, 'bb', 'shard.bin'));
-    await writeFile(path.join(sources, 'bb', 'model.json'), 'x'.repeat(10));
+    const [aa, bb] = ['a'.repeat(64), 'b'.repeat(64)];
+    for (const name of [aa, bb]) await mkdir(path.join(sources, name), { recursive: true });
+    await writeFile(path.join(sources, aa, 'shard.bin'), 'x'.repeat(1000));
+    await link(path.join(sources, aa, 'shard.bin'), path.join(sources, bb, 'shard.bin'));
+    await writeFile(path.join(sources, bb, 'model.json'), 'x'.repeat(10));
     const sizes = (await itemsOf('ls')).map(({ name, bytes }) => [name, bytes] as const);
-    assert.deepEqual(Object.fromEntries(sizes), { aa: 1000, bb: 10 });
+    assert.deepEqual(Object.fromEntries(sizes), { [aa]: 1000, [bb]: 10 });
     assert.match(await run('ls'), /^sources: 1\.0 kB, .*gc --all$/m);
   });
 
