@@ -104,8 +104,6 @@ it("thaw debug bundle truncates a very long job name in the archive's file name"
   const write = (...args: string[]) => debugCommand(world).parseAsync(['bundle', 'out', ...args], { from: 'user' });
   await write();
   assert.deepEqual((await readdir(world.cwd)).sort(), [`${'n'.repeat(200)}-debug.zip`, 'out']);
-  await assert.rejects(write('-o', 'gone/it.zip'), {
-    code: 'StorageFailed',
-    message: /^cannot write gone\/it\.zip: ENOENT/,
-  });
+  await write('-o', 'new/it.zip');
+  await assert.rejects(write('-o', 'new/it.zip/a.zip'), { code: 'StorageFailed' });
 });

@@ -7,6 +7,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { claimOutput, writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { fakeCluster } from '../cluster/testing/fake-cluster.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
@@ -144,4 +145,11 @@ test('thaw results --delete suggests a similar name if the named output does not
     await assert.rejects(results('digits', '--delete', other), { code: 'commander.conflictingOption' });
   }
   assert.equal(await results('digits', '--delete'), 'deleted the output of digits\n');
+});
+
+test('thaw results --overwrite does not delete the job file that it was given', async (context) => {
+  const { cwd, results } = await aCluster(context, { digits: 'Failed' });
+  await results('digits');
+  await writeFiles(cwd, { 'out/digits/best.yaml': aTinyJob({ metadata: { name: 'digits' } }) });
+  await assert.rejects(results('out/digits/best.yaml', '--overwrite'), { code: 'OutputConflict' });
 });

@@ -25,7 +25,10 @@ export async function requireRunDestination(world: World, out: string, given: Jo
   await requireOutputFolder(world, out, namedInputs(given));
   const isInDataset = given.jobs
     .flatMap(uncheckedFileSources)
-    .some(({ kind, location }) => kind === 'data' && isBelow(path.resolve(given.baseDirectory, location), out));
+    .some(
+      ({ kind, location }) =>
+        kind === 'data' && isBelow(path.resolve(given.baseDirectory, location), path.dirname(out)),
+    );
   const deletes = replacedPaths(out);
   // A dataset that contains the output folder also lists the earlier run's reports, which the user wants replaced.
   const reports = new Set(isInDataset ? deletes : []);

@@ -70,6 +70,12 @@ for (const [what, args, message] of [
   ['a registry that ends in a slash', pushing.with(1, 'registry.test/'), /expected HOST, HOST:PORT or HOST\/PATH/],
   ['a tag that begins with a dot', [...pushing, '--tag', '.a'], /"\.a"; .*letters, digits/],
   ['a tag of 129 characters', [...pushing, '--tag', 'a'.repeat(129)], /at most 128/],
+  ['an overlay that is a file', pushing.with(5, 'podman'), /writing --overlay/],
+  [
+    'its own base as the overlay',
+    pushing.with(3, 'buildah').with(5, path.join(repositoryRoot, 'deploy/k8s/base')),
+    /its input/,
+  ],
   ['a builder that is not installed', ['build', '--with', 'buildah'], /builder: buildah/],
 ] as const) {
   it(`k8s images rejects ${what}`, (context) => assert.rejects(images(context, ...args), { message }));
