@@ -13,6 +13,7 @@ import { readRemote } from './read-remote.ts';
 import { bucketRoot } from './remote-root.ts';
 import { type FoundKeys, keyFinder, limitInstanceRole, mayQueryMetadata } from './s3-keys.ts';
 import { s3Bucket } from './s3-server.ts';
+import { writeObject } from './write-object.ts';
 
 const before = { ...process.env };
 const secretAccessKey = 'hunter2';
@@ -209,6 +210,22 @@ it('an S3 read with expired credentials succeeds once the credentials file is up
   await withHome(context, { credentials: profile('ASIAOLD') });
   const renew = () => writeFile(`${process.env.AWS_SHARED_CREDENTIALS_FILE}`, profile('ASIANEW'));
   assert.equal(await readPrivate(context, renew), 'read');
+});
+
+it('an S3 write with expired credentials succeeds once the credentials file is updated', async (context) => {
+  const profile = (id: string) => `[default]\naws_access_key_id = ${id}\naws_secret_access_key = ${secretAccessKey}\n`;
+  await withHome(context, { credentials: profile('ASIAOLD') });
+  const host = await serveHttp(context, async ({ url }, response) => {
+    if (url?.includes('ASIANEW')) return response.end();
+    await writeFile(`${process.env.AWS_SHARED_CREDENTIALS_FILE}`, profile('ASIANEW'));
+    return response.writeHead(400).end('<Error><Code>ExpiredToken</Code></Error>');
+  });
+  await writeObject(
+    bucketRoot('s3://data', 'out', { endpoint: `http://${host}`, variables: process.env }),
+    'a',
+    ['a'],
+    'out',
+  );
 });
 
 it('a read from a private bucket fails without retries if no credentials are configured', async (context) => {

@@ -8,6 +8,8 @@ export interface S3Request {
   readonly region: string;
   /** Why there are no credentials; null if there are some. */
   readonly anonymousBecause: string | null;
+  /** The permissions that a write or a deletion needs; absent for a read. */
+  readonly permissions?: string | undefined;
 }
 
 /** The bucket's actual region, if the response is a region redirect; otherwise null. */
@@ -36,7 +38,7 @@ export function s3Refusal(response: Response, { refusal, code, body }: ErrorResp
   }
   const clock = response.headers.get('date') ?? 'unknown';
   if (refusal.isRetryable) return refusal;
-  if (/\bkms:|\bKMS\b|customer master key/.test(statusMessage)) return final(`${statusMessage}: ${kmsRemedy}`);
+  if (/\bkms:|\bKMS\b|customer master key/.test(statusMessage)) return final(`${statusMessage}: ${kmsRemedy(request)}`);
   // The server names the missing permission or the denying policy, so guesses would mislead.
   if (request.anonymousBecause === null && /not authorized to perform|explicit deny/.test(statusMessage))
     return refusal;
@@ -46,8 +48,10 @@ export function s3Refusal(response: Response, { refusal, code, body }: ErrorResp
   return refusal;
 }
 
-const kmsRemedy =
-  'the object is encrypted with a KMS key; the key must be enabled, and the credentials need kms:Decrypt on it';
+function kmsRemedy({ permissions }: S3Request): string {
+  const actions = permissions === undefined ? 'kms:Decrypt' : 'kms:GenerateDataKey and kms:Decrypt';
+  return `the object is encrypted with a KMS key; the key must be enabled, and the credentials need ${actions} on it`;
+}
 
 /** Error codes of S3 for a bucket that is in another region. */
 const movedCodes = new Set([
@@ -75,7 +79,9 @@ function meanings(request: S3Request, serverClock: string): Readonly<Record<stri
   };
 }
 
-function denied({ bucket, anonymousBecause }: S3Request): string {
+function denied({ bucket, anonymousBecause, permissions }: S3Request): string {
+  if (permissions !== undefined)
+    return `${anonymousBecause === null ? '' : `there are no credentials (${anonymousBecause}); configure them and `}grant ${permissions}`;
   return anonymousBecause !== null
     ? `the bucket ${bucket} is not public, and there are no credentials; configure them as for \`aws s3 cp\`: a profile, a role, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY (${anonymousBecause})`
     : 'AWS_ACCESS_KEY_ID has no read access, or the object does not exist; ' +

@@ -6,7 +6,7 @@ import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { requireSecret } from '@thaw/common/network/header-text.ts';
-import { readErrorResponse, withBufferedBody } from '@thaw/common/network/refusal.ts';
+import { type Refusal, readErrorResponse, withBufferedBody } from '@thaw/common/network/refusal.ts';
 import { RetriesExhausted, requestRetries, ServerBusy } from '@thaw/common/network/request-retries.ts';
 import { AwsV4Signer } from 'aws4fetch';
 import type { FileServer } from './file-server.ts';
@@ -32,9 +32,13 @@ export interface S3Bucket {
 
 export type WriteMethod = 'PUT' | 'POST' | 'DELETE';
 
+type SignedHeaders = Readonly<Record<string, string>>;
+
 export interface S3Server extends FileServer {
-  /** A presigned URL for changing the object, valid for `seconds`. The default method is PUT. */
-  writable(url: URL, seconds: number, method?: WriteMethod): Promise<URL>;
+  /** A presigned URL for changing the object, valid for `seconds`. The default method is PUT. `headers` are signed too. */
+  writable(url: URL, seconds: number, method?: WriteMethod, headers?: SignedHeaders): Promise<URL>;
+  /** `permissions` are those to advise if a write or a deletion was denied. */
+  refusal(response: Response, permissions?: string): Promise<Refusal>;
 }
 
 /** Opens a bucket. Throws SettingInvalid for settings in the environment that are invalid, or NotSupported. */
@@ -164,14 +168,19 @@ function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Serve
     isStale = true;
     throw new ServerBusy({ reason: found.reason, isRetryable: true });
   };
-  const urlFor = async (method: Signing['method'], url: URL, seconds: number): Promise<URL> => {
+  const urlFor = async (
+    method: Signing['method'],
+    url: URL,
+    seconds: number,
+    headers: SignedHeaders = {},
+  ): Promise<URL> => {
     if (!isAddressKnown) {
       locating ??= locate(url);
       await locating;
     }
     const { keys } = await retry(() => signingKeys(url), requestRetries({ ...retryPolicy, shown: `s3://${bucket}` }));
     const there = urlAt(address, url);
-    return keys ? presignedUrl(there, { method, region: address.region, keys, seconds }) : there;
+    return keys ? presignedUrl(there, { method, region: address.region, keys, seconds, headers }) : there;
   };
   return {
     ifSame: 'if-match',
@@ -181,12 +190,12 @@ function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Serve
     },
     request,
     readable: (url, seconds) => urlFor('GET', url, seconds),
-    writable: (url, seconds, method = 'PUT') => urlFor(method, url, seconds),
-    async refusal(response) {
+    writable: (url, seconds, method = 'PUT', headers = {}) => urlFor(method, url, seconds, headers),
+    async refusal(response, permissions) {
       const error = await readErrorResponse(response, secrets);
       // A proxy also returns 503 for a host that does not exist, but without an S3 error code.
       if (outages && error.refusal.isRetryable && error.code !== '') outages.isEndpointConfirmed = true;
-      const refusal = s3Refusal(response, error, { bucket, region: address.region, anonymousBecause });
+      const refusal = s3Refusal(response, error, { bucket, region: address.region, anonymousBecause, permissions });
       const needsKeys = (error.isExpired && canRenew) || (response.status === 403 && lackedKeys.has(response));
       isStale ||= needsKeys;
       return needsKeys ? { ...refusal, isRetryable: true } : refusal;
@@ -200,10 +209,11 @@ interface Signing {
   readonly keys: S3Keys;
   /** How long the URL is valid. */
   readonly seconds: number;
+  readonly headers: SignedHeaders;
 }
 
 /** A presigned URL for one method. */
-async function presignedUrl(url: URL, { method, region, keys, seconds }: Signing): Promise<URL> {
+async function presignedUrl(url: URL, { method, region, keys, seconds, headers }: Signing): Promise<URL> {
   const limited = new URL(url);
   limited.searchParams.set('X-Amz-Expires', String(seconds));
   const { sessionToken, ...pair } = keys;
@@ -211,6 +221,7 @@ async function presignedUrl(url: URL, { method, region, keys, seconds }: Signing
   const signer = new AwsV4Signer({
     method,
     url: limited.href,
+    headers,
     ...pair,
     ...token,
     service: 's3',

@@ -1,9 +1,9 @@
 // Writes and deletes objects in a bucket, with retries. An object appears whole or not at all.
 
+import { hash } from 'node:crypto';
 import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
-import { readErrorResponse } from '@thaw/common/network/refusal.ts';
 import { RetriesExhausted, requestRetries, ServerBusy } from '@thaw/common/network/request-retries.ts';
 import { findText, parseXml } from '@thaw/common/text/xml.ts';
 import type { BucketRoot } from './remote-root.ts';
@@ -18,6 +18,14 @@ export const uploadPartBytes = 16 * 2 ** 20;
 
 export type Chunks = Iterable<Uint8Array | string> | AsyncIterable<Uint8Array | string>;
 
+interface WriteOptions {
+  /**
+   * Whether to send Content-MD5, which a bucket with Object Lock requires. The test of a feature bucket omits it, because
+   * trainers stream their uploads without it.
+   */
+  readonly hasChecksum?: boolean;
+}
+
 /**
  * A large body becomes a multipart upload, of which one part is in memory. `what` begins the error messages, such as the
  * job's field. Throws StorageFailed or BucketUnavailable.
@@ -27,8 +35,9 @@ export async function writeObject(
   path: string,
   body: Uint8Array | Chunks,
   what: string,
+  { hasChecksum = false }: WriteOptions = {},
 ): Promise<void> {
-  const send = (request: ObjectRequest) => sendRequest(root, path, request, what);
+  const send = (request: ObjectRequest) => sendRequest(root, path, { ...request, hasChecksum }, what);
   const uploaded: string[] = [];
   let upload: string | undefined;
   try {
@@ -71,13 +80,18 @@ async function* partsOf(chunks: Chunks): AsyncGenerator<Uint8Array> {
   yield Buffer.concat(collected);
 }
 
-interface ObjectRequest {
+interface ObjectRequest extends WriteOptions {
   readonly method: WriteMethod;
   readonly query?: string | undefined;
   readonly body?: Uint8Array;
 }
 
-async function sendRequest(root: BucketRoot, path: string, { method, query = '', body }: ObjectRequest, what: string) {
+async function sendRequest(
+  root: BucketRoot,
+  path: string,
+  { method, query = '', body, hasChecksum }: ObjectRequest,
+  what: string,
+) {
   const { server } = root.bucket;
   const { url, shown } = root.fileAt(path);
   url.search = query;
@@ -86,16 +100,19 @@ async function sendRequest(root: BucketRoot, path: string, { method, query = '',
   const failed = (reason: string) =>
     new ThawError('StorageFailed', `${what}: ${shown} cannot be ${isDeletion ? 'deleted' : 'written'}: ${reason}`);
   const seconds = requestSeconds + Math.floor((body?.length ?? 0) / bytesPerSecondMin);
+  const headers: Record<string, string> =
+    hasChecksum && body && method === 'PUT' ? { 'content-md5': hash('md5', body, 'base64') } : {};
   const attempt = async () => {
-    const response = await fetchExternal(await server.writable(url, seconds, method), {
+    const response = await fetchExternal(await server.writable(url, seconds, method, headers), {
       method,
+      headers,
       body: body ?? null,
       redirect: 'manual',
       signal: AbortSignal.timeout(1000 * seconds),
     });
     if (!response.ok && !(isDeletion && response.status === 404)) {
-      const { refusal } = await readErrorResponse(response);
-      throw refusal.isRetryable ? new ServerBusy(refusal) : failed(`${refusal.reason}; grant ${permissions}`);
+      const refusal = await server.refusal(response, permissions);
+      throw refusal.isRetryable ? new ServerBusy(refusal) : failed(refusal.reason);
     }
     const text = await response.text();
     // Completing an upload can fail after the status 200 has been sent.
