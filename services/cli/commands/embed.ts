@@ -15,7 +15,10 @@ export function embedCommand(world: World): Command {
   set.description = 'set model.input, model.cut or model.weights of a pretrained model, e.g. model.input.size=128';
   return new Command('embed')
     .description('compute embeddings of images, clips or texts')
-    .argument('<model>', 'output folder of a finished run, or a pretrained model as in model.source: hf:OWNER/NAME')
+    .argument(
+      '<model>',
+      'output folder of a finished run, local or at s3://, or a pretrained model as in model.source: hf:OWNER/NAME',
+    )
     .argument('<input...>', 'files, folders, tables or tar shards, local or at s3://, example:NAME, or - for stdin')
     .requiredOption(
       '--out <file|url>',

@@ -12,7 +12,7 @@ import { Command } from 'commander';
 export function predictCommand(world: World): Command {
   return new Command('predict')
     .description('run inference with a trained model')
-    .argument('<out>', 'output folder of a finished run')
+    .argument('<out>', 'output folder of a finished run, local or at s3://')
     .argument('[file...]', 'files, folders, tables or tar shards, local or at s3://, or - for stdin (default: stdin)')
     .option('--top <k>', 'number of most probable labels to show per sample', positiveInteger, 3)
     .option(

@@ -5,6 +5,8 @@ import path from 'node:path';
 import { after, it, type TestContext } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { type S3Environment, s3Environment } from '@thaw/common/environment/s3-environment.ts';
+import { bucketRoot } from '@thaw/fetching/remote-root.ts';
+import { writeObject } from '@thaw/fetching/write-object.ts';
 import { openEmbedder } from '@thaw/inference/embeddings/embedder.ts';
 import { openEmbeddingSet } from '@thaw/inference/embeddings/embedding-files.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
@@ -29,10 +31,12 @@ interface Attempt {
   /** Ctrl-C is pressed when the model receives this request. */
   readonly stopAt?: number;
   readonly s3?: S3Environment;
+  /** Matches the files that cannot be decoded. */
+  readonly corrupt?: RegExp;
 }
 
 /** Runs a command with a model whose outputs depend on the file name, and counts the samples that it receives. */
-async function thaw(context: TestContext, line: string, { stopAt, s3 = {} }: Attempt = {}) {
+async function thaw(context: TestContext, line: string, { stopAt, s3 = {}, corrupt }: Attempt = {}) {
   let [requests, computed] = [0, 0];
   const outputsOf = async (samples: readonly unknown[], length: number): Promise<Float32Array[]> => {
     if (++requests === stopAt) await new Promise(() => setImmediate(() => process.emit('SIGINT', 'SIGINT')));
@@ -41,12 +45,18 @@ async function thaw(context: TestContext, line: string, { stopAt, s3 = {} }: Att
       new Float32Array(length).fill(1 / Number.parseInt(digestOf(String(one)).slice(-5), 16)),
     );
   };
+  const failure = (sample: unknown) =>
+    corrupt?.test(String(sample)) ? ({ kind: 'unreadable', reason: 'is corrupt' } as const) : null;
   scriptedModels(context, {
     predict: async ({ samples }) => ({
-      predictions: (await outputsOf(samples, 3)).map((outputs) => ({ kind: 'predicted', outputs })),
+      predictions: (await outputsOf(samples, 3)).map(
+        (outputs, i) => failure(samples[i]) ?? { kind: 'predicted', outputs },
+      ),
     }),
     embed: async ({ samples }) => ({
-      embedded: (await outputsOf(samples, width)).map((vector) => ({ kind: 'embedded', vector, isKept: false })),
+      embedded: (await outputsOf(samples, width)).map(
+        (vector, i) => failure(samples[i]) ?? { kind: 'embedded', vector, isKept: false },
+      ),
     }),
   });
   const world = { ...capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') }), s3 };
@@ -131,4 +141,70 @@ it('a bucket that cannot be written or read fails before any prediction, and one
   }
   bucket.faults = { deniedMethod: 'DELETE' };
   assert.match((await thaw(context, line, { s3 })).stderr, /^90 predictions.*\nwarning: .*s3:DeleteObject/);
+});
+
+for (const line of ['predict out images --csv s3://data/g.csv', 'embed out images --out gaps/g.parquet']) {
+  it(`a part of thaw ${line} fails above 5% unreadable samples, and computes no result twice`, async (context) => {
+    const { bucket, s3 } = await emptyBucket(context);
+    const attempts = [];
+    for (const corrupt of [/circle.00[0-5]/, /circle.00[0-4]/, /^$/, /^$/]) {
+      const { computed, status } = await thaw(context, `${line} --part 0/1`, { s3, corrupt });
+      const names = bucket.objects.size > 0 ? [...bucket.objects.keys()] : await readdir(path.join(cwd, 'gaps'));
+      attempts.push([computed, status, names.some((name) => name.includes('.partial'))]);
+    }
+    assert.deepEqual(attempts, [
+      [90, 1, true],
+      [6, 0, false],
+      [5, 0, false],
+      [0, 0, false],
+    ]);
+    const table = bucket.objects.get('g-00000-of-00001.csv');
+    const rows = table
+      ? String(table).split('\n').length - 2
+      : (await openEmbeddingSet(cwd, 'gaps/g-00000-of-00001.parquet')).count;
+    assert.equal(rows, 90);
+  });
+}
+
+it('a prediction with an unreadable sample keeps its results until that sample is read', async (context) => {
+  assert.equal((await thaw(context, 'predict out images --csv gap/a.csv', { corrupt: /circle.000/ })).status, 1);
+  const { computed, status } = await thaw(context, 'predict out images --csv gap/a.csv');
+  assert.deepEqual([computed, status, await readdir(path.join(cwd, 'gap'))], [1, 0, ['a.csv']]);
+});
+
+it('a model in a bucket continues the results of its local copy', async (context) => {
+  const { s3 } = await emptyBucket(context);
+  await assert.rejects(thaw(context, 'predict s3://data/m images', { s3 }), { code: 'SourceNotFound' });
+  const { report, labels, preprocessing, graph, safetensors } = resultFiles('');
+  for (const name of [report, labels, preprocessing, graph, safetensors])
+    await writeObject(bucketRoot('s3://data/m', 'test', s3), name, await read(`out/${name}`), 'test');
+  for (const line of ['predict out images --csv m.csv', 'embed out images --out m.npy']) {
+    await thaw(context, line, { stopAt: 3 });
+    assert.equal((await thaw(context, line.replace('out', 's3://data/m/'), { s3 })).computed, 90 - 64);
+  }
+});
+
+it('predictions replace earlier predictions in an input folder, but no labels', async (context) => {
+  const { bucket, s3 } = await emptyBucket(context);
+  const files = { 'mixed/a.png': 'image', 'mixed/labels.csv': 'path,label\na.png,circle\n' };
+  await writeFiles(cwd, files);
+  for (const [name, text] of Object.entries(files))
+    await writeObject(bucketRoot('s3://data', 'test', s3), name, [text], 'test');
+  for (const folder of ['mixed', 's3://data/mixed']) {
+    const predict = (input: string, csv: string) =>
+      thaw(context, `predict out ${folder}/${input} --csv ${folder}/${csv}`, { s3 });
+    for (const [input, csv] of [
+      ['', 'labels.csv'],
+      ['labels.csv', 'labels.csv'],
+      ['labels.csv', 'a.png'],
+    ] as const)
+      await assert.rejects(predict(input, csv), { code: 'OutputConflict' });
+    for (const _ of [1, 2]) assert.equal((await predict('', 'new.csv')).status, 0);
+  }
+  assert.equal(bucket.objects.size, 3);
+});
+
+it('embeddings do not replace the earlier embeddings that list their samples', async (context) => {
+  await thaw(context, 'embed out images/circle/000.png --out own.npy');
+  await assert.rejects(thaw(context, 'embed out own.ids.jsonl --out own.npy'), { code: 'OutputConflict' });
 });

@@ -104,8 +104,8 @@ function configured(world: World, command: Command, parent = world.command): Com
 
 /**
  * Checks every command's path arguments before it runs. They are recognized by their placeholders, so a new option is
- * covered without further code. An option that also takes an s3:// address has the placeholder <file|url>. Throws
- * NotSupported or StorageFailed.
+ * covered without further code. An option that also takes an s3:// address has the placeholder <file|url>, and
+ * such an argument has s3:// in its description. Throws NotSupported or StorageFailed.
  */
 async function checkPaths({ cwd }: World, command: Command): Promise<void> {
   for (const option of command.options.filter(({ flags }) => /<(file|folder|path)>/.test(flags))) {
@@ -115,7 +115,8 @@ async function checkPaths({ cwd }: World, command: Command): Promise<void> {
     if (outputFiles.has(name)) await requireWritableFile(path.resolve(cwd, value), `writing ${name}`);
   }
   for (const [index, argument] of command.registeredArguments.entries()) {
-    if (['out', 'folder'].includes(argument.name()))
-      requireLocalPath(command.args[index] ?? '', argument.name().toUpperCase());
+    const value = command.args[index] ?? '';
+    if (value.startsWith('s3://') && argument.description.includes('s3://')) continue;
+    if (['out', 'folder'].includes(argument.name())) requireLocalPath(value, argument.name().toUpperCase());
   }
 }

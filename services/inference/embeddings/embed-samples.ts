@@ -20,9 +20,9 @@ import { watchVideoLengths } from '../inputs/long-videos.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import type { DeviceChoice } from '../model/device-choice.ts';
 import { protectInferenceInputs } from '../outputs/protect-inference-inputs.ts';
-import { ResultJournal } from '../outputs/result-journal.ts';
+import { journalEnding, ResultJournal } from '../outputs/result-journal.ts';
 import { computeEmbeddings, type EmbeddingRunOptions } from './compute-embeddings.ts';
-import { openEmbedder } from './embedder.ts';
+import { openEmbedderAt } from './embedder.ts';
 import { embeddingFileNames, isNpy, openEmbeddingOutput, writeEmbeddingSet } from './embedding-files.ts';
 import { type EmbeddingMetadata, type EmbeddingSource, embeddingsVersion } from './embedding-set.ts';
 import { areClips, entryFields, entryOf } from './named-samples.ts';
@@ -52,7 +52,7 @@ export async function embedSamples(
   await protectInferenceInputs(work, destinations, { model, names });
   const output = await openEmbeddingOutput(work, out);
   const modelOptions = { folder: world.cwd, set, areClips: () => areClips(work, names) };
-  const embedder = await openEmbedder(world, model, modelOptions);
+  const embedder = await openEmbedderAt(work, model, modelOptions);
   const modality = modalityOf(embedder.task);
   const { files, unreadable } = await listInputs(work, new Set(names), { of: modality, columns: embedder.columns });
   await protectInferenceInputs(work, destinations, { model, names });
@@ -71,7 +71,7 @@ export async function embedSamples(
     folder: output.folder === null ? world.cwd : path.relative(output.folder, world.cwd) || '.',
   };
   downloads.expect(samples);
-  const journal: EmbeddingJournal = await ResultJournal.open(work, output.partial, samples, {
+  const journal: EmbeddingJournal = await ResultJournal.open(work, output, samples, {
     embedder: embedder.digest,
   });
   const computing = {
@@ -99,8 +99,9 @@ export async function embedSamples(
         yield saved.map(([, text]) => new Float32Array(new Uint8Array(Buffer.from(text, 'base64')).buffer));
     },
   };
-  await journal.finish(() => writeEmbeddingSet(output, source));
-  notes.end(samples.length + unreadable.length, part);
+  const total = samples.length + unreadable.length;
+  await journal.finish(() => writeEmbeddingSet(output, source), journalEnding(notes.isFailure(total, part), part));
+  notes.end(total, part);
   const ids = isNpy(out) ? `, their ids in ${plainText(npySidecars(out).ids)}` : '';
   const summary = `${plural(written, 'embedding')} of dimension ${embedder.width}`;
   writeText(

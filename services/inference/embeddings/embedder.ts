@@ -18,6 +18,8 @@ import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { asSource } from '@thaw/terminal/command/options.ts';
 import { suggestSimilarFile } from '@thaw/terminal/command/similar-file.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
+import type { InferenceContext } from '../inference-context.ts';
+import { isOutputInBucket, openModelAt } from '../model/model-location.ts';
 import { openTrainedModel, readsPairs, type TrainedModel } from '../model/open-trained-model.ts';
 import { type EmbedderOptions, type OpenedEmbedder, openPretrainedEmbedder } from './pretrained-embedder.ts';
 
@@ -27,6 +29,19 @@ export interface Embedder extends OpenedEmbedder, Pick<TrainedModel, 'clipSecond
   readonly digest: Digest;
   /** Custom column names used in training; absent for the defaults. */
   readonly columns?: ColumnNames | undefined;
+}
+
+/** Like openEmbedder(), but also opens an output folder in a bucket. */
+export async function openEmbedderAt(
+  context: InferenceContext,
+  model: string,
+  options: EmbedderOptions,
+): Promise<Embedder> {
+  const { world } = context;
+  // A pretrained model's file can be read without the permission to list its bucket.
+  const isFile = /\.(h5|hdf5|keras|onnx|json)(#.*)?$/i.test(model);
+  if (isFile || !(await isOutputInBucket(context, model))) return openEmbedder(world, model, options);
+  return withoutClassifier(await openTrainedEmbedder(model, options, () => openModelAt(context, model)), world);
 }
 
 /** Opens the model named on the command line. Errors include that name. */
@@ -43,8 +58,12 @@ export async function openEmbedder(world: World, model: string, options: Embedde
   const isOutputFolder =
     location !== null && [resultFiles(location).report, resultFiles(location).jobMark].some(existsSync);
   const fullModel = isOutputFolder
-    ? await openTrainedEmbedder(world, { model, out: location, set: options.set })
+    ? await openTrainedEmbedder(model, options, () => openTrainedModel(location, world))
     : await openPretrainedEmbedder(world, source, options);
+  return withoutClassifier(fullModel, world);
+}
+
+async function withoutClassifier(fullModel: OpenedEmbedder, world: World): Promise<Embedder> {
   const graph = upToEmbedding(fullModel.graph, fullModel.embedding.layer);
   const names = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
   const embedder = {
@@ -59,21 +78,16 @@ export async function openEmbedder(world: World, model: string, options: Embedde
   };
 }
 
-interface NamedResult {
-  readonly model: string;
-  readonly out: string;
-  readonly set: readonly string[];
-}
-
 async function openTrainedEmbedder(
-  world: World,
-  { model, out, set: [field] }: NamedResult,
+  model: string,
+  { set: [field] }: EmbedderOptions,
+  open: () => Promise<TrainedModel>,
 ): Promise<OpenedEmbedder & Pick<Embedder, 'columns' | 'clipSeconds'>> {
   if (field !== undefined) {
     const found = `${model} is a trained model, whose preprocessing is fixed`;
     throw new ThawError('NotSupported', `--set ${field}: ${found}; remove --set, or use a pretrained model`);
   }
-  const result = await openTrainedModel(out, world);
+  const result = await open();
   const { task, graph, weights, preprocessing, loss, columns } = result;
   const { predictions, labels, grid } = objectiveOf(task);
   if (

@@ -22,7 +22,7 @@ import { watchVideoLengths } from '../inputs/long-videos.ts';
 import { fromStdin, type NamedFile } from '../inputs/named-file.ts';
 import type { DeviceChoice } from '../model/device-choice.ts';
 import { computeEmbeddings } from './compute-embeddings.ts';
-import { type Embedder, openEmbedder } from './embedder.ts';
+import { type Embedder, openEmbedderAt } from './embedder.ts';
 import type { EmbeddingMetadata, EmbeddingSet, Entry } from './embedding-set.ts';
 import { entryLocation, entryOf, entryWithoutText, hasOwnText } from './named-samples.ts';
 import type { Query } from './nearest-rows.ts';
@@ -205,16 +205,16 @@ async function membersOf(set: NamedSet, keys: ReadonlySet<string>): Promise<Map<
 }
 
 /** Opens the model that produced the set. Throws SourceNotFound if it is missing and ModelInvalid if it has changed. */
-async function modelOfSet({ world }: InferenceContext, set: NamedSet, given: string | undefined): Promise<Embedder> {
+async function modelOfSet(work: InferenceContext, set: NamedSet, given: string | undefined): Promise<Embedder> {
   const { model, set: fields, commit, digest, samples } = set.about;
   const modelOptions = { folder: set.folder, set: fields, areClips: async () => samples === 'clip' };
   const recordedEmbedder = async (): Promise<Embedder> => {
     // Try the recorded commit first, because the branch may have moved. Some mirrors only support branches.
-    const atCommit = commit && (await openEmbedder(world, model, { ...modelOptions, commit }).catch(() => null));
-    return atCommit || openEmbedder(world, model, modelOptions);
+    const atCommit = commit && (await openEmbedderAt(work, model, { ...modelOptions, commit }).catch(() => null));
+    return atCommit || openEmbedderAt(work, model, modelOptions);
   };
   const opening =
-    given === undefined ? recordedEmbedder() : openEmbedder(world, given, { ...modelOptions, folder: world.cwd });
+    given === undefined ? recordedEmbedder() : openEmbedderAt(work, given, { ...modelOptions, folder: work.world.cwd });
   const embedder = await opening.catch((cause: unknown) => {
     if (given !== undefined || !(cause instanceof ThawError) || cause.code !== 'SourceNotFound') throw cause;
     const found = `cannot open its model from ${set.folder}: ${cause.message.replace(/; expected .*/, '')}`;

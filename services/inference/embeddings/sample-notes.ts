@@ -21,7 +21,9 @@ export interface SampleNotes {
   readonly unreadable: readonly UnreadableEntry[];
   /** Returns the samples that have an embedding and reports the rest. */
   readable(samples: readonly NamedFile[], embedded: readonly Embedded[]): EmbeddedSample[];
-  /** Prints the counts and sets the exit status to 1 if any of the `total` samples was unreadable. */
+  /** Whether too many of the `total` samples were unreadable. */
+  isFailure(total: number, part?: InputPart): boolean;
+  /** Prints the counts, and sets the exit status to 1 for a failure. */
   end(total: number, part?: InputPart): void;
 }
 
@@ -56,6 +58,7 @@ export function sampleNotes(world: World, names: readonly UnreadableName[] = [])
         }
         return [{ ...one, sample }];
       }),
+    isFailure: (total, part) => unreadable.isFailure(total, part),
     end(total, part) {
       const more =
         cutTexts > 1 ? `; ${plural(cutTexts - 1, 'more text')} ${cutTexts === 2 ? 'was' : 'were'} truncated` : '';

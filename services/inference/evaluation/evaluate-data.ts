@@ -1,6 +1,5 @@
 // Implements `thaw evaluate`.
 
-import path from 'node:path';
 import { PieceList } from '@thaw/common/data/columns.ts';
 import { timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -23,7 +22,8 @@ import { watchVideoLengths } from '../inputs/long-videos.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import { requireSequences, tokenizeSequences } from '../inputs/tokenize-sequences.ts';
 import { type Device, type DeviceChoice, prepareDevice } from '../model/device-choice.ts';
-import { openTrainedModel, readsPairs, type TrainedModel } from '../model/open-trained-model.ts';
+import { openModelAt } from '../model/model-location.ts';
+import { readsPairs, type TrainedModel } from '../model/open-trained-model.ts';
 import { withInference } from '../process/inference-process.ts';
 import type { LabeledSamples, Notice } from '../process/messages.ts';
 import {
@@ -47,7 +47,7 @@ export async function evaluateData(
   options: EvaluateOptions,
 ): Promise<void> {
   const { world } = context;
-  const result = await openTrainedModel(path.resolve(world.cwd, out), world);
+  const result = await openModelAt(context, out);
   const listed = await readLabeledData(data, {
     ...listingOptions(context),
     fetching: downloadReporter(world),

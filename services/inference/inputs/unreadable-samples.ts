@@ -1,5 +1,6 @@
 // Reports the inputs that a command cannot read, and decides its exit status.
 
+import { allowedText, badSamplesAllowed, defaultBadSampleLimit } from '@thaw/common/data/bad-sample-limit.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
@@ -25,13 +26,23 @@ export class UnreadableSamples {
   }
 
   /**
-   * Prints the count, and sets the exit status to 1. A part that has read most of its samples succeeds, because a
-   * scheduler would otherwise repeat all of it for one corrupt file.
+   * Whether the command fails. A part may skip as many samples as training does by default, because a scheduler would
+   * otherwise retry it in vain for one corrupt file.
    */
+  isFailure(total: number, part?: InputPart): boolean {
+    return this.all.length > (part && this.#arguments === 0 ? badSamplesAllowed(defaultBadSampleLimit, total) : 0);
+  }
+
+  /** Prints the count, and sets the exit status to 1 for a failure. */
   end(total: number, part?: InputPart): void {
     const { length } = this.all;
     if (length === 0) return;
-    writeText(this.#world.stderr, `${length} of ${total} could not be read\n`);
-    if (!part || this.#arguments > 0 || length > Math.max(1, total / 2)) this.#world.exitWith(1);
+    const isFailure = this.isFailure(total, part);
+    const isOverLimit = isFailure && part && this.#arguments === 0;
+    const limit = isOverLimit
+      ? `; the part fails, because at most ${allowedText(defaultBadSampleLimit, total)} may be unreadable`
+      : '';
+    writeText(this.#world.stderr, `${length} of ${total} could not be read${limit}\n`);
+    if (isFailure) this.#world.exitWith(1);
   }
 }

@@ -23,7 +23,8 @@ import { inputKindOf, listInputs } from '../inputs/list-inputs.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import { UnreadableSamples } from '../inputs/unreadable-samples.ts';
 import type { DeviceChoice } from '../model/device-choice.ts';
-import { openTrainedModel, type TrainedModel } from '../model/open-trained-model.ts';
+import { openModelAt } from '../model/model-location.ts';
+import type { TrainedModel } from '../model/open-trained-model.ts';
 import { runInferenceSession } from '../prediction/inference-session.ts';
 import { createLocalizer } from '../prediction/localizer.ts';
 import { chooseSamples } from './choose-samples.ts';
@@ -45,7 +46,7 @@ export async function labelInputs(
   options: LabelOptions,
 ): Promise<void> {
   const { world, downloads } = context;
-  const result = await openTrainedModel(path.resolve(world.cwd, out), world);
+  const result = await openModelAt(context, out);
   const { task } = result;
   if (!objectiveOf(task).predictions.suggest) {
     const found = `found a model trained for ${task}`;

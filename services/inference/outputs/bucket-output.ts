@@ -5,11 +5,17 @@ import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { listFolder } from '@thaw/fetching/list-folder.ts';
 import { listPage } from '@thaw/fetching/list-objects.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
-import { bucketRoot } from '@thaw/fetching/remote-root.ts';
+import { type BucketRoot, bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { deleteObject, writeObject } from '@thaw/fetching/write-object.ts';
 import { pMapIterable } from 'p-map';
 import type { InferenceContext } from '../inference-context.ts';
-import { type OutputFile, type OutputRequest, type PartialFolder, partialSuffix } from './output-file.ts';
+import {
+  finishedFolderName,
+  type JournalFolder,
+  type OutputFile,
+  type OutputRequest,
+  partialSuffix,
+} from './output-file.ts';
 
 const concurrentDeletions = 16;
 const probeName = 'access-test';
@@ -27,22 +33,9 @@ export async function bucketOutput(
     );
   const root = bucketRoot(parent, option, world.s3);
   const prefix = `${ownName}${partialSuffix}/`;
-  const partial: PartialFolder = {
-    shown: target + partialSuffix,
-    async list() {
-      const names: string[] = [];
-      await listFolder(root, prefix, { field: option, isFlat: true }, ({ objects }) => {
-        for (const object of objects) names.push(object.path.slice(prefix.length));
-      });
-      return names;
-    },
-    read: async (name) => (await readRemote(root.fileAt(prefix + name), option, { bytesMax: sampleBytesMax })).bytes,
-    write: (name, text) => writeObject(root, prefix + name, [text], option),
-    async remove(names) {
-      const remove = (name: string) => deleteObject(root, prefix + name, option);
-      for await (const _ of pMapIterable([...names, probeName], remove, { concurrency: concurrentDeletions }));
-    },
-  };
+  const saved = bucketFolder(root, ownName + partialSuffix, option);
+  const partial: JournalFolder = { ...saved, remove: (names) => saved.remove([...names, probeName]) };
+  const finished = bucketFolder(root, finishedFolderName(ownName), option);
   await listPage(root, prefix, { field: option, isFlat: true });
   await partial.write(probeName, 'Thaw writes this object to test its access.\n');
   onUnfinished(() => partial.remove([]));
@@ -54,9 +47,36 @@ export async function bucketOutput(
     name: ownName,
     folder: null,
     partial,
+    finished: { ...finished, list: () => finished.list().catch(emptyIfRefused) },
     remove: (name) => deleteObject(root, name, option),
     async write(...files) {
-      for (const { name, chunks } of files) await writeObject(root, name, chunks, option);
+      for (const { name, chunks } of files) await writeObject(root, name, chunks, option, { hasChecksum: true });
+    },
+  };
+}
+
+/** A policy may grant access only to the keys that start with the output's name. */
+function emptyIfRefused(thrown: unknown): [] {
+  if (toThawError(thrown).code === 'SourceNotFound') return [];
+  throw thrown;
+}
+
+function bucketFolder(root: BucketRoot, folder: string, option: string): JournalFolder {
+  const prefix = `${folder}/`;
+  return {
+    shown: `${root.shown}/${folder}`,
+    async list() {
+      const names: string[] = [];
+      await listFolder(root, prefix, { field: option, isFlat: true }, ({ objects }) => {
+        for (const object of objects) names.push(object.path.slice(prefix.length));
+      });
+      return names;
+    },
+    read: async (name) => (await readRemote(root.fileAt(prefix + name), option, { bytesMax: sampleBytesMax })).bytes,
+    write: (name, text) => writeObject(root, prefix + name, [text], option, { hasChecksum: true }),
+    async remove(names) {
+      const remove = (name: string) => deleteObject(root, prefix + name, option);
+      for await (const _ of pMapIterable(names, remove, { concurrency: concurrentDeletions }));
     },
   };
 }

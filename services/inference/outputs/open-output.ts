@@ -3,12 +3,18 @@
 import { constants, existsSync } from 'node:fs';
 import { access, lstat, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder, putInPlace, writeAtomicWith, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { requireLocalPath, requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isBucketAddress } from '../inputs/input-buckets.ts';
-import { type OutputFile, type OutputRequest, partialSuffix } from './output-file.ts';
+import {
+  finishedFolderName,
+  type JournalFolder,
+  type OutputFile,
+  type OutputRequest,
+  partialSuffix,
+} from './output-file.ts';
 
 /** Checks that the destination can be written. Throws NotSupported, StorageFailed or the errors of a bucket. */
 export async function openOutput(context: InferenceContext, request: OutputRequest): Promise<OutputFile> {
@@ -25,9 +31,7 @@ export async function diskOutput(
 ): Promise<OutputFile> {
   const file = path.resolve(cwd, target);
   const [folder, ownName] = [path.dirname(file), path.basename(file)];
-  const fail = (thrown: unknown): never => {
-    throw storageFailed(thrown, file, activity);
-  };
+  const fail = failStorage(file, activity);
   await requireWritableFile(file, activity);
   await makeFolder(folder).catch(fail);
   // Symlinks, pipes and devices such as /dev/stdout are written to, not replaced.
@@ -38,7 +42,7 @@ export async function diskOutput(
   const partial = isDurable ? file + partialSuffix : path.join(scratch, 'partial');
   const staging = path.join(partial, 'thaw-staging');
   await requireWritableFile(path.join(staging, ownName), activity);
-  const removeIfEmpty = () => rmdir(partial).catch(() => undefined);
+  const finished = finishedFolderName(ownName);
   return {
     name: ownName,
     folder,
@@ -56,18 +60,30 @@ export async function diskOutput(
         fail(thrown);
       } finally {
         await rm(staging, { recursive: true, force: true });
-        await removeIfEmpty();
+        await removeIfEmpty(partial);
       }
     },
-    partial: {
-      shown: isDurable ? target + partialSuffix : null,
-      list: async () => (existsSync(partial) ? readdir(partial).catch(fail) : []),
-      read: (name) => readFile(path.join(partial, name)).catch(fail),
-      write: (name, text) => writeFileAtomic(path.join(partial, name), text, activity),
-      async remove(names) {
-        for (const name of names) await rm(path.join(partial, name), { force: true }).catch(fail);
-        await removeIfEmpty();
-      },
+    partial: diskFolder(partial, isDurable ? target + partialSuffix : null, activity),
+    finished: isDurable
+      ? diskFolder(path.join(folder, finished), path.join(path.dirname(target), finished), activity)
+      : diskFolder(path.join(scratch, 'finished'), null, activity),
+  };
+}
+
+function diskFolder(folder: string, shown: string | null, activity: string): JournalFolder {
+  const fail = failStorage(folder, activity);
+  return {
+    shown,
+    list: async () => (existsSync(folder) ? readdir(folder).catch(fail) : []),
+    read: (name) => readFile(path.join(folder, name)).catch(fail),
+    write: (name, text) => writeFileAtomic(path.join(folder, name), text, activity),
+    async remove(names) {
+      for (const name of names) await rm(path.join(folder, name), { force: true }).catch(fail);
+      await removeIfEmpty(folder);
     },
   };
+}
+
+function removeIfEmpty(folder: string): Promise<void> {
+  return rmdir(folder).catch(() => undefined);
 }

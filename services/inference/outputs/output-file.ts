@@ -5,6 +5,11 @@ import type { Chunks } from '@thaw/fetching/write-object.ts';
 
 export const partialSuffix = '.partial';
 
+/** The name starts with a dot, so that dataset readers, shell patterns, PyArrow and Spark skip the folder. */
+export function finishedFolderName(output: string): string {
+  return `.${output}.results`;
+}
+
 export interface FileContent {
   readonly name: string;
   readonly chunks: Chunks;
@@ -16,14 +21,16 @@ export interface OutputFile {
   readonly name: string;
   /** The absolute path of the file's folder; null in a bucket. */
   readonly folder: string | null;
-  readonly partial: PartialFolder;
+  readonly partial: JournalFolder;
+  /** Keeps the results after the output is written, if a later command may need them. */
+  readonly finished: JournalFolder;
   /** Writes files in this one's folder, in order. On a disk, none appears before all are complete. */
   write(...files: readonly FileContent[]): Promise<void>;
   /** Removes a file next to this one, if it exists. */
   remove(name: string): Promise<void>;
 }
 
-export interface PartialFolder {
+export interface JournalFolder {
   /** The path or address for messages; null if it does not outlast the command. */
   readonly shown: string | null;
   list(): Promise<string[]>;

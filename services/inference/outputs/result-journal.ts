@@ -9,12 +9,19 @@ import { writeText } from '@thaw/terminal/write-text.ts';
 import { pMapIterable } from 'p-map';
 import { z } from 'zod';
 import type { InferenceContext } from '../inference-context.ts';
+import type { InputPart } from '../inputs/input-parts.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
-import type { PartialFolder } from './output-file.ts';
+import type { JournalFolder, OutputFile } from './output-file.ts';
 import { resultKeys } from './result-keys.ts';
 
 /** A result waits at most this long for others to share its segment. A kill loses only the waiting results. */
 const waitMilliseconds = 1000;
+/**
+ * In a bucket, the wait grows by this factor with each segment, because a versioned bucket retains deleted segments. A
+ * kill then loses at most a further 5% of the work.
+ */
+const bucketWaitGrowth = 1.05;
+const bucketWaitMillisecondsMax = 60_000;
 /** A segment of this size is saved at once, and the command waits for that. */
 const segmentCharactersMax = 2 ** 22;
 const concurrentReads = 8;
@@ -23,7 +30,19 @@ const segmentNames = /^results-[0-9a-f]{16}\.jsonl/;
 
 const lineSchema = z.object({ key: z.string(), result: z.unknown() });
 
+type JournalEnding = 'keep' | 'archive' | 'delete';
+
+/**
+ * Decides what happens to a journal once the output is written. A failed part keeps it for its retry. Other results move
+ * to a hidden folder if the command is likely to be repeated: to fill gaps, or because another part has failed.
+ */
+export function journalEnding(isFailure: boolean, part: InputPart | undefined): JournalEnding {
+  if (isFailure && part) return 'keep';
+  return isFailure || part ? 'archive' : 'delete';
+}
+
 interface Segment {
+  readonly folder: JournalFolder;
   readonly name: string;
   /** The lines of a segment that is not saved yet; null afterward. */
   text: string | null;
@@ -31,11 +50,14 @@ interface Segment {
 
 export class ResultJournal<Result> {
   readonly #context: InferenceContext;
-  readonly #folder: PartialFolder;
+  readonly #output: OutputFile;
   /** Each sample's key, in input order. */
   readonly #keys: Map<NamedFile, string>;
   readonly #segmentOf = new Map<string, Segment>();
-  readonly #savedNames: string[] = [];
+  readonly #saved: Segment[] = [];
+  /** The number of saved results that belong to no sample. */
+  #stale = 0;
+  #waitMilliseconds = waitMilliseconds;
   #unsaved: Segment | undefined;
   #timer: NodeJS.Timeout | undefined;
   #saving: Promise<void> = Promise.resolve();
@@ -43,30 +65,24 @@ export class ResultJournal<Result> {
   /** Finds the results of earlier attempts. `settings` identifies the model and the options that affect results. */
   static async open<Result>(
     context: InferenceContext,
-    folder: PartialFolder,
+    output: OutputFile,
     samples: readonly NamedFile[],
     settings: object,
   ) {
     const keys = await resultKeys(context, samples, settings);
     const journal = new ResultJournal<Result>(
       context,
-      folder,
+      output,
       new Map(samples.map((one, i) => [one, keys[i] as string])),
     );
     await journal.#restore();
-    context.onUnfinished(async () => {
-      await journal.#save();
-      if (folder.shown === null || journal.count === 0) return;
-      journal.#report(
-        `${journal.count} of ${samples.length} results are saved in ${folder.shown}; run the same command to resume`,
-      );
-    });
+    context.onUnfinished(() => journal.#keep('resume'));
     return journal;
   }
 
-  constructor(context: InferenceContext, folder: PartialFolder, keys: Map<NamedFile, string>) {
+  constructor(context: InferenceContext, output: OutputFile, keys: Map<NamedFile, string>) {
     this.#context = context;
-    this.#folder = folder;
+    this.#output = output;
     this.#keys = keys;
   }
 
@@ -89,11 +105,11 @@ export class ResultJournal<Result> {
     this.#context.ending.throwIfAborted();
     for (const [sample, result] of results) {
       const key = this.#keys.get(sample) as string;
-      this.#unsaved ??= { name: `results-${randomBytes(8).toString('hex')}.jsonl`, text: '' };
-      this.#unsaved.text += `${JSON.stringify({ key, result })}\n`;
+      this.#unsaved ??= { folder: this.#output.partial, name: newSegmentName(), text: '' };
+      this.#unsaved.text += lineOf(key, result);
       this.#segmentOf.set(key, this.#unsaved);
     }
-    this.#timer ??= setTimeout(() => this.#save().catch(() => undefined), waitMilliseconds);
+    this.#timer ??= setTimeout(() => this.#save().catch(() => undefined), this.#waitMilliseconds);
     await ((this.#unsaved?.text?.length ?? 0) >= segmentCharactersMax ? this.#save() : this.#saving);
   }
 
@@ -106,7 +122,7 @@ export class ResultJournal<Result> {
         if (result !== undefined) return [sample, result] as const;
         throw new ThawError(
           'StorageFailed',
-          `${this.#folder.shown}/${segment.name} has changed; run the command again`,
+          `${segment.folder.shown}/${segment.name} has changed; run the command again`,
         );
       });
     };
@@ -116,15 +132,54 @@ export class ResultJournal<Result> {
     }
   }
 
-  /** Lets `write` create the output, and then deletes the journal. */
-  async finish(write: () => Promise<void>): Promise<void> {
+  /** Lets `write` create the output, and then ends the journal. */
+  async finish(write: () => Promise<void>, ending: JournalEnding): Promise<void> {
     clearTimeout(this.#timer);
-    await this.#saving;
+    // Writing a large output takes long enough for a kill to interrupt it.
+    await (this.#saved.length > 0 ? this.#save() : this.#saving);
     this.#context.ending.throwIfAborted();
     await write();
+    const { partial, finished } = this.#output;
+    if (ending === 'keep') await this.#keep('retry only the unreadable samples');
+    const warn = ({ message }: Error): void => this.#report(`warning: ${message}`);
+    let obsolete = ending === 'delete' ? this.#saved : [];
+    if (ending === 'archive') obsolete = (await this.#archive().catch(warn)) ?? [];
     this.#unsaved = undefined;
     this.#segmentOf.clear();
-    await this.#folder.remove(this.#savedNames).catch(({ message }: Error) => this.#report(`warning: ${message}`));
+    for (const folder of [partial, finished]) {
+      const names = obsolete.filter((segment) => segment.folder === folder).map(({ name }) => name);
+      await folder.remove(names).catch(warn);
+    }
+  }
+
+  async #keep(purpose: string): Promise<void> {
+    await this.#save();
+    const shown = this.#shownFolders();
+    if (shown === '' || this.count === 0) return;
+    this.#report(
+      `${this.count} of ${this.#keys.size} results are saved in ${shown}; run the same command to ${purpose}`,
+    );
+  }
+
+  /** Copies the results to full segments in the hidden folder. Returns the segments that these replace. */
+  async #archive(): Promise<Segment[]> {
+    const { finished } = this.#output;
+    if (!this.#unsaved && this.#stale === 0 && this.#saved.every(({ folder }) => folder === finished)) return [];
+    let text = '';
+    for await (const results of this.results()) {
+      for (const [sample, result] of results) {
+        text += lineOf(this.#keys.get(sample) as string, result);
+        if (text.length < segmentCharactersMax) continue;
+        await finished.write(newSegmentName(), text);
+        text = '';
+      }
+    }
+    if (text !== '') await finished.write(newSegmentName(), text);
+    return this.#saved;
+  }
+
+  #shownFolders(): string {
+    return [...new Set(this.#saved.flatMap(({ folder }) => folder.shown ?? []))].join(' and ');
   }
 
   /** Groups consecutive samples whose results are in the same segment. */
@@ -143,29 +198,29 @@ export class ResultJournal<Result> {
   }
 
   async #restore(): Promise<void> {
-    for (const name of await this.#folder.list()) if (segmentNames.test(name)) this.#savedNames.push(name);
-    if (this.#savedNames.length === 0) return;
+    for (const folder of [this.#output.finished, this.#output.partial])
+      for (const name of await folder.list())
+        if (segmentNames.test(name)) this.#saved.push({ folder, name, text: null });
+    if (this.#saved.length === 0) return;
     const wanted = new Set(this.#keys.values());
-    let others = 0;
-    const index = async (name: string): Promise<void> => {
-      const segment = { name, text: null };
+    const index = async (segment: Segment): Promise<void> => {
       for (const key of (await this.#read(segment)).keys()) {
         if (wanted.has(key)) this.#segmentOf.set(key, segment);
-        else others += 1;
+        else this.#stale += 1;
       }
     };
-    for await (const _ of pMapIterable(this.#savedNames, index, { concurrency: concurrentReads }));
-    const { shown } = this.#folder;
-    if (others > 0)
+    for await (const _ of pMapIterable(this.#saved, index, { concurrency: concurrentReads }));
+    const shown = this.#shownFolders();
+    if (this.#stale > 0)
       this.#report(
-        `ignoring ${plural(others, 'result')} in ${shown}: the model, the inputs, the options or Thaw's version changed`,
+        `ignoring ${plural(this.#stale, 'result')} in ${shown}: the model, the inputs, the options or Thaw's version changed`,
       );
     if (this.count > 0) this.#report(`resuming with ${this.count} of ${this.#keys.size} results from ${shown}`);
   }
 
-  async #read({ name, text }: Segment): Promise<Map<string, Result>> {
+  async #read({ folder, name, text }: Segment): Promise<Map<string, Result>> {
     const results = new Map<string, Result>();
-    for (const line of (text ?? String(await this.#folder.read(name))).trimEnd().split('\n')) {
+    for (const line of (text ?? String(await folder.read(name))).trimEnd().split('\n')) {
       try {
         const { key, result } = lineSchema.parse(JSON.parse(line));
         results.set(key, result as Result);
@@ -180,10 +235,12 @@ export class ResultJournal<Result> {
     const segment = this.#unsaved;
     clearTimeout(this.#timer);
     [this.#unsaved, this.#timer] = [undefined, undefined];
+    if (this.#output.folder === null)
+      this.#waitMilliseconds = Math.min(bucketWaitMillisecondsMax, this.#waitMilliseconds * bucketWaitGrowth);
     this.#saving = this.#saving.then(async () => {
       if (!segment?.text) return;
-      await this.#folder.write(segment.name, segment.text);
-      this.#savedNames.push(segment.name);
+      await segment.folder.write(segment.name, segment.text);
+      this.#saved.push(segment);
       segment.text = null;
     });
     return this.#saving;
@@ -192,4 +249,12 @@ export class ResultJournal<Result> {
   #report(line: string): void {
     writeText(this.#context.world.stderr, `${plainText(line)}\n`);
   }
+}
+
+function newSegmentName(): string {
+  return `results-${randomBytes(8).toString('hex')}.jsonl`;
+}
+
+function lineOf(key: string, result: unknown): string {
+  return `${JSON.stringify({ key, result })}\n`;
 }

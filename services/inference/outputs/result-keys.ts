@@ -16,7 +16,8 @@ export async function resultKeys(
   samples: readonly NamedFile[],
   settings: object,
 ): Promise<string[]> {
-  const common = hash('sha256', JSON.stringify([version, settings]));
+  // A model from a bucket has its tokenizer in the temporary folder, which differs in each attempt.
+  const common = hash('sha256', JSON.stringify([version, settings]).replaceAll(context.scratch, ''));
   const keys: string[] = [];
   let last = { file: '', stamp: '' };
   for (const { name, file, piece, timeRange } of samples) {

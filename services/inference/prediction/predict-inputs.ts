@@ -21,11 +21,12 @@ import { listQuestions, type QuestionOptions } from '../inputs/list-questions.ts
 import { fromStdin, type NamedFile, sampleBytes } from '../inputs/named-file.ts';
 import { UnreadableSamples } from '../inputs/unreadable-samples.ts';
 import type { DeviceChoice } from '../model/device-choice.ts';
-import { openTrainedModel, type TrainedModel } from '../model/open-trained-model.ts';
+import { openModelAt } from '../model/model-location.ts';
+import type { TrainedModel } from '../model/open-trained-model.ts';
 import { openOutput } from '../outputs/open-output.ts';
 import type { OutputFile } from '../outputs/output-file.ts';
 import { protectInferenceInputs } from '../outputs/protect-inference-inputs.ts';
-import { ResultJournal } from '../outputs/result-journal.ts';
+import { journalEnding, ResultJournal } from '../outputs/result-journal.ts';
 import { runInferenceSession } from './inference-session.ts';
 import { createLocalizer } from './localizer.ts';
 import { csvDestinations, drawingDestinations, errorsSuffix } from './prediction-destinations.ts';
@@ -47,7 +48,7 @@ export async function predictInputs(
   const { world, downloads } = context;
   const options = withPartNames(given, world.cwd);
   const { csv, part } = options;
-  const result = await openPredictor(world, out);
+  const result = await openPredictor(context, out);
   const tables = await csvDestinations(context, csv, part);
   await protectInferenceInputs(context, tables, { model: out, names });
   const output =
@@ -64,8 +65,7 @@ export async function predictInputs(
   const view = new PredictionView(world, result, options);
   context.onUnfinished(() => view.printTable());
   const journal =
-    output &&
-    (await ResultJournal.open<SavedPrediction>(context, output.partial, samples, settingsOf(result, options)));
+    output && (await ResultJournal.open<SavedPrediction>(context, output, samples, settingsOf(result, options)));
   for await (const saved of journal?.results() ?? []) {
     for (const [sample, prediction] of saved) {
       regions?.reserveName?.(sample);
@@ -95,20 +95,26 @@ export async function predictInputs(
   const errors = unreadable.all
     .map(({ name, reason }) => `${JSON.stringify({ file: name, error: reason })}\n`)
     .join('');
+  const total = samples.length + listed.unreadable.length;
   // A mistyped input must not replace an earlier file, or delete saved results.
   if (listed.files.length === 0) await output?.partial.remove([]).catch(() => undefined);
   else if (output && journal) {
-    await journal.finish(async () => {
+    const write = async (): Promise<void> => {
       await (part ? writePart(output, journal, errors) : writeCsv(output, journal));
       writeText(world.stderr, `${plural(journal.count, 'prediction')} in ${plainText(csv ?? '')}\n`);
-    });
+    };
+    const ending = journalEnding(unreadable.isFailure(total, part), part);
+    // Images are drawn only for computed samples, so archived results would keep a later command from drawing them.
+    const drawsImages = (options.draw || options.masks) && !modalityOf(result.task).windows;
+    await journal.finish(write, ending === 'archive' && drawsImages ? 'delete' : ending);
   }
   if (options.json) writeText(world.stdout, errors);
-  unreadable.end(samples.length + listed.unreadable.length, part);
+  unreadable.end(total, part);
 }
 
-async function openPredictor(world: World, out: string): Promise<TrainedModel> {
-  const result = await openTrainedModel(path.resolve(world.cwd, out), world);
+async function openPredictor(context: InferenceContext, out: string): Promise<TrainedModel> {
+  const { world } = context;
+  const result = await openModelAt(context, out);
   if (!objectiveOf(result.task).predictions.isGenerative) return result;
   const command = `${world.command} ${inferenceCommand(typedPath(world, path.resolve(world.cwd, out)), result.task)}`;
   throw new ThawError('ModelInvalid', `${out}: found a language model, which generates text; use \`${command}\``);

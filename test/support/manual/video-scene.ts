@@ -41,16 +41,17 @@ async function predictJobOnCpus(): Promise<string> {
   return String(job);
 }
 
-const s3Get =
+const s3Curl =
   'curl -sf --aws-sigv4 aws:amz:us-east-1:s3 -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H x-amz-content-sha256:UNSIGNED-PAYLOAD';
-const listLabels = `${s3Get} "$AWS_ENDPOINT_URL/videos?list-type=2&prefix=labels"`;
+const listLabels = `${s3Curl} "$AWS_ENDPOINT_URL/videos?list-type=2&prefix=labels"`;
+const uploadModel = `(cd out/videos && for file in $(find * -type f); do ${s3Curl} -T "$file" "$AWS_ENDPOINT_URL/videos/models/videos/$file" || exit; done)`;
 const secondPod = '-l job-name=predict,batch.kubernetes.io/job-completion-index=1';
 const comparedParts = [
   'thaw predict out/videos s3://videos/new --csv local.csv',
-  `${s3Get} "$AWS_ENDPOINT_URL/videos/labels/new-0000[0-2]-of-00003.csv" | grep s3: | sort > parts.csv`,
+  `${s3Curl} "$AWS_ENDPOINT_URL/videos/labels/new-0000[0-2]-of-00003.csv" | grep s3: | sort > parts.csv`,
   'grep s3: local.csv | sort | cmp - parts.csv',
   'wc -l < parts.csv',
-  `${listLabels} | grep -o '<Key>[^<]*[^/]</Key>' | wc -l`,
+  `${listLabels} | grep -o '<Key>labels/new[^<]*[^/]</Key>' | wc -l`,
   `kubectl logs --tail=-1 ${secondPod}`,
 ].join(' && ');
 
@@ -82,15 +83,16 @@ export const videoScene: Scene = {
     { command: "kubectl wait --for=jsonpath='{.status.completionTime}' ftj/videos --timeout=720h" },
     { command: 'thaw results videos', leaves: ['out/videos/report.html'] },
     { command: 'thaw predict out/videos s3://videos/new', says: /blue\.mp4\s+blue.*red\.mp4\s+red/s },
-    { command: `kubectl apply -f ${predictJob}`, says: /created/ },
+    { command: `kubectl apply -f ${predictJob}`, first: uploadModel, says: /created/ },
     {
       command: 'kubectl logs -l job-name=predict --prefix',
       first: `until ${listLabels} | grep -q 00001-of-00003.csv.partial/results; do sleep 0.5; done`,
     },
     {
-      command: 'kubectl wait --for=condition=Complete job/predict --timeout=720h',
+      command: "kubectl wait --for=jsonpath='{.status.conditions[0].type}' job/predict --timeout=720h",
       first: `kubectl delete pod ${secondPod}`,
       shownBy: [comparedParts, new RegExp(`^${2 * copiesPerColor + 2}\\n3\\nresuming with \\d+ of`)],
     },
+    { command: 'kubectl get job/predict', says: /3\/3/ },
   ],
 };
