@@ -4,6 +4,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
+import { allRules } from '@thaw/plan/rule-list.ts';
 import { benchmarkTables, headlineTable } from './benchmarks/benchmark-tables.ts';
 import { exampleIndex } from './example-index.ts';
 import { tableOf } from './markdown-table.ts';
@@ -22,6 +23,7 @@ export async function docTables(root: string): Promise<[string, string][]> {
   const tables = new Map<string, string>([
     ['error codes', errorTable()],
     ['fields of a sweep', tableOf(['field', 'default', 'meaning'], sweepFields())],
+    ['default rules', ruleTable()],
     ['networks', modelTable()],
     ['examples', await exampleIndex(root)],
     ...outputTables(root),
@@ -32,6 +34,15 @@ export async function docTables(root: string): Promise<[string, string][]> {
     const page = pages[i] as string;
     return page.includes('<!-- generated: ') ? [[name, fillTables(name, page, tables)]] : [];
   });
+}
+
+function ruleTable(): string {
+  const rows = allRules.map(({ name, since = 1, until, when, sets, why, yieldsTo = [] }) => {
+    const fields = yieldsTo.map((one) => `\`${one.field}\`${one.until ? ` (up to version ${one.until})` : ''}`);
+    const condition = fields.length > 0 ? `${when}; not with ${fields.join(', ')}` : when;
+    return [`\`${name}\``, until ? `${since} to ${until}` : `${since}`, condition, sets, why];
+  });
+  return tableOf(['rule', 'since', 'when', 'sets', 'why'], rows);
 }
 
 /** Throws for a marker without a table, and for a table without a marker on the benchmark page. */

@@ -1,8 +1,8 @@
 // Extracts the job settings that are needed to list a dataset.
 
 import { badSampleLimitOf } from '@thaw/common/data/bad-sample-limit.ts';
-import { hasFifthDefaults, hasFirstDefaults } from '@thaw/job/defaults-version.ts';
 import { resolveSplit } from '@thaw/job/resolve.ts';
+import { optionsOf } from '@thaw/job/rules/option-rules.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { DataSpec } from './list-samples.ts';
@@ -15,6 +15,7 @@ export function dataSpecOf({
 }: Pick<JobSpec, 'task' | 'data' | 'repeat' | 'defaults'>): DataSpec {
   const { source, columns, encoding, ignore, split } = data;
   const { maxBadSamples, badSampleFloor } = badSampleLimitOf(data);
+  const options = optionsOf({ task, defaults });
   return {
     source,
     columns,
@@ -22,9 +23,10 @@ export function dataSpecOf({
     ignore,
     format: formatOf(data),
     split: resolveSplit(split, repeat),
-    ...(hasFirstDefaults({ defaults }) && { splitsDuplicates: true }),
-    ...(!hasFifthDefaults({ defaults }) && { splitsBucketDuplicates: true, skipsAnimations: true }),
-    ...(hasFifthDefaults({ defaults }) && task === 'videoClassification' && { hasHeadSearch: true }),
+    ...(!options.groupsDuplicates && { splitsDuplicates: true }),
+    ...(!options.groupsBucketDuplicates && { splitsBucketDuplicates: true }),
+    ...(!options.readsAnimations && { skipsAnimations: true }),
+    ...(options.hasSearchFolds && { hasHeadSearch: true }),
     labels: objectiveOf(task).labels,
     of: modalityOf(task),
     missingMax: maxBadSamples,

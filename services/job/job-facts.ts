@@ -6,9 +6,10 @@ import type { StoredFeatures } from '@thaw/graph/stored-features.ts';
 import type { ResolvedSamples } from '@thaw/tasks/modalities/modality.ts';
 import type { TrainingLabels } from '@thaw/tasks/objectives/objective.ts';
 import type { DataFormat, ResolvedJob, ResolvedModel } from './resolved-job.ts';
+import type { RuleContext } from './rules/rule.ts';
 
 /** Inputs to resolution that come from the model, the dataset and the coordinator's machine. */
-export interface JobFacts {
+export interface JobFacts extends Pick<RuleContext, 'trace'> {
   readonly labels: TrainingLabels;
   /** Name of the last layer before the model's classifier. */
   readonly defaultCut: string;

@@ -4,27 +4,26 @@ import { badSampleLimitOf } from '@thaw/common/data/bad-sample-limit.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { bytesOfQuantity } from '@thaw/common/text/byte-quantity.ts';
-import type { AdvanceRule, Optimizer, ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import type { Optimizer, ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { type TestViews, viewCount } from '@thaw/tasks/modalities/test-views.ts';
 import { resolveClassWeights, trainingClasses } from '@thaw/tasks/objectives/classification/class-weights.ts';
-import { isLowerBetter, labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
-import type { z } from 'zod';
+import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { respectingTrained, type TrainedSoFar } from './corrections.ts';
-import { hasFirstDefaults, hasFourthDefaults } from './defaults-version.ts';
-import { fineTuningBatch, hasFineTuningStage } from './fine-tuning-stage.ts';
-import { epochStepsMin, fitPreset } from './fit-preset.ts';
 import { foldOf } from './fold.ts';
 import type { JobFacts, StageFacts } from './job-facts.ts';
-import { scaledStage, shardFactorOf } from './large-dataset.ts';
-import { completeLoraStages, hasLoraPreset } from './lora-preset.ts';
 import type { ParsedJob } from './parse.ts';
-import { presetStages, withAdaptersTrained } from './presets.ts';
-import { probeWidthOf, resolveLoss, resolveModel } from './resolve-model.ts';
+import { resolveLoss, resolveModel } from './resolve-model.ts';
 import type { ResolvedData, ResolvedJob, ResolvedRetention, ResolvedSplit } from './resolved-job.ts';
+import { batchOf } from './rules/batch-rules.ts';
+import { probeWidthOf } from './rules/linear-probe.ts';
+import { hasLoraPreset } from './rules/lora-preset.ts';
+import { applyRules } from './rules/rule.ts';
+import type { ScheduleFacts } from './rules/stage-draft.ts';
+import { resolveStage } from './rules/stage-draft.ts';
+import { stageRules } from './rules/stage-rules.ts';
 import { baseShards } from './schema/data.ts';
 import { apiVersion, type JobSpec, trainersLimit } from './schema/job.ts';
-import { stageSchema } from './schema/stage.ts';
-import { defaultEpochs, defaultPreset, optimizerSchema, presetOf, type Schedule } from './schema/train.ts';
+import { optimizerSchema, presetOf } from './schema/train.ts';
 
 type OptimizerChoice = NonNullable<JobSpec['train']['optimizer']>;
 
@@ -55,13 +54,9 @@ export interface Overrides {
 
 /** Resolves a job. Throws JobInvalid for threads that the engine does not have. */
 export function resolveJob(parsed: ParsedJob, facts: JobFacts, overrides: Overrides = {}): ResolvedJob {
-  const { metadata, spec: given } = parsed.job;
-  // An unchanged default stays unset, because a stage may have a default of its own.
-  const original = overrides.microBatch === microBatchOf(given, facts) ? undefined : overrides.microBatch;
-  const spec = { ...given, train: { ...given.train, microBatch: given.train.microBatch ?? original } };
-  const optimizer = overrides.assumesOptimizer ? defaultOptimizer(facts) : given.train.optimizer;
-  const shardFactor = shardFactorOf({ ...given, train: { ...given.train, optimizer } }, facts.labels.values.length);
-  const stages = resolveStages(spec, facts, shardFactor).map((stage, index) => {
+  const { metadata, spec } = parsed.job;
+  const schedule = scheduleFacts(spec, facts, overrides);
+  const stages = stagesOf(schedule).map((stage, index) => {
     const layerDecay = overrides.layerDecays?.[index] ?? stage.layerDecay;
     return Math.abs(layerDecay - stage.layerDecay) <= Number.EPSILON ? { ...stage, layerDecay } : stage;
   });
@@ -69,11 +64,11 @@ export function resolveJob(parsed: ParsedJob, facts: JobFacts, overrides: Overri
     apiVersion,
     name: metadata.name,
     task: spec.task,
-    model: resolveModel(parsed, facts, epochStepsOf(spec, facts)),
-    data: resolveData(spec, facts, { views: overrides.views, shards: shardFactor * baseShards(spec.data) }),
+    model: resolveModel(parsed, { ...schedule, ...facts }),
+    data: resolveData(spec, facts, { views: overrides.views, shards: schedule.shards }),
     train: {
       seed: spec.train.seed,
-      microBatch: microBatchOf(spec, facts),
+      microBatch: schedule.microBatch,
       loss: resolveLoss(spec.train, objectiveOf(spec.task)),
       classWeights: resolveClassWeights(spec.train.classWeights, trainingClasses(facts.labels)),
       mixup: spec.train.mixup ?? null,
@@ -156,130 +151,49 @@ export function resolveSplit(split: JobSpec['data']['split'], repeat?: JobSpec['
   };
 }
 
-const defaultMicroBatch = 16;
-/**
- * Default micro-batch size for language models. Every position has a target, so a few sequences already give many
- * training targets and take much memory.
- */
-const languageModelMicroBatch = 2;
-
-function microBatchOf(spec: JobSpec, facts: StageFacts): number {
-  const { microBatchMax = defaultMicroBatch, labels } = facts;
-  const { train, task, data } = spec;
-  const { grid, predictions, linearProbe } = objectiveOf(task);
-  const defaultBatch = grid?.microBatch ?? (predictions.isGenerative ? languageModelMicroBatch : defaultMicroBatch);
-  const samples = labels?.values.length ?? 0;
-  const isFineTuned = hasFineTuningStage(spec, samples) && probeWidthOf(spec, facts) !== undefined;
-  const { epochSteps, microBatchMin } = isFineTuned ? fineTuningBatch : { epochSteps: epochStepsMin, microBatchMin: 2 };
-  const isFitted = labels && linearProbe && !train.schedule?.stages && !hasFirstDefaults(spec);
-  const fitted = isFitted ? Math.floor(samples / (baseShards(data) * epochSteps)) : defaultBatch;
-  return train.microBatch ?? Math.min(defaultBatch, microBatchMax, Math.max(microBatchMin, fitted));
+/** The stages of a job, with a preset expanded. */
+export function resolveStages(spec: JobSpec, facts: StageFacts): readonly ResolvedStage[] {
+  return stagesOf(scheduleFacts(spec, facts, {}));
 }
 
-/** The steps of an epoch, before a large dataset gets more shards. */
-function epochStepsOf(spec: JobSpec, facts: StageFacts): number {
-  return Math.ceil((facts.labels?.values.length || 1) / (baseShards(spec.data) * microBatchOf(spec, facts)));
+function stagesOf(facts: ScheduleFacts): readonly ResolvedStage[] {
+  const written = facts.spec.train.schedule?.stages ?? [];
+  return applyRules(stageRules, { stages: written.map((stage) => resolveStage(stage, facts)) }, facts).stages;
 }
 
-/** Default maximum epochs for chat jobs; undefined for other tasks. */
-function defaultChatEpochs(spec: JobSpec, facts: StageFacts): number | undefined {
-  if (labelRulesOf(spec.task).textLayout !== 'conversation') return undefined;
-  if (!facts.labels) return chatEpochsMax;
-  return chatEpochs(facts.labels.values.length, baseShards(spec.data) * microBatchOf(spec, facts));
-}
-
-/** The default schedule. For a language model, the preset supplies a lower epoch limit. */
-function defaultSchedule(hasHead: boolean): Schedule {
-  return hasHead ? { preset: defaultPreset, epochs: defaultEpochs } : { preset: defaultPreset };
-}
-
-/** The stages of a job, with a preset expanded. `shardFactor` is above 1 for a large dataset. */
-export function resolveStages(spec: JobSpec, facts: StageFacts, shardFactor = 1): ResolvedStage[] {
-  const { train, task, model } = spec;
-  const hasHead = !objectiveOf(task).predictions.isGenerative;
-  const hasAdapters = model.adapters !== undefined;
-  const { kind, learningRate } = resolveOptimizer(train.optimizer ?? defaultOptimizer(facts));
-  const { epochs, stages } = train.schedule ?? defaultSchedule(hasHead);
-  const preset = presetOf(train.schedule);
-  const presetList =
-    preset &&
-    presetStages(preset, {
-      epochs,
-      learningRate,
-      blocks: facts.blocks,
-      hasHead,
-      hasAdapters,
-      learnsClasses: labelRulesOf(task).stored === 'class',
-      plateau: objectiveOf(task).plateau,
-      textEpochs: defaultChatEpochs(spec, facts),
-    });
+function scheduleFacts(given: JobSpec, facts: StageFacts, overrides: Overrides): ScheduleFacts {
+  const withTrain = (fields: Partial<JobSpec['train']>): JobSpec => ({
+    ...given,
+    train: { ...given.train, ...fields },
+  });
+  const optimizer = given.train.optimizer ?? defaultOptimizer(facts);
+  const batch = batchOf({ ...facts, spec: overrides.assumesOptimizer ? withTrain({ optimizer }) : given });
+  const microBatch = given.train.microBatch ?? overrides.microBatch ?? batch.microBatch;
+  // An unchanged default stays unset, because a stage may have a default of its own.
+  const spec = microBatch === batch.microBatch ? given : withTrain({ microBatch });
   const trainSamples = facts.labels?.values.length || 1;
-  const fit = {
+  return {
+    ...facts,
+    ...resolveOptimizer(optimizer),
+    spec,
+    preset: presetOf(spec.train.schedule),
+    microBatch,
+    shards: batch.shards,
     trainSamples,
-    stepsPerEpoch: epochStepsOf(spec, facts),
-    microBatchMax: Math.min(
-      defaultMicroBatch,
-      facts.microBatchMax ?? (modalityOf(task).opensFiles ? 2 : defaultMicroBatch),
-    ),
-    blocks: facts.blocks,
-    learningRate,
+    stepsPerEpoch: Math.ceil(trainSamples / (baseShards(spec.data) * microBatch)),
     probeWidth: probeWidthOf(spec, facts),
-    isTransformer: facts.isTransformer,
   };
-  const expanded = presetList
-    ? fitPreset(presetList, spec, fit).map((stage) => stageSchema.parse(stage))
-    : (stages ?? []);
-  const resolve = (stage: (typeof expanded)[number]): ResolvedStage => ({
-    name: stage.name,
-    select: stage.trainable ?? withAdaptersTrained(hasHead),
-    length:
-      stage.steps === undefined ? { kind: 'epochs', epochs: stage.epochs ?? 1 } : { kind: 'steps', steps: stage.steps },
-    advanceOn: stage.advanceOn ? advanceRule(stage.advanceOn) : null,
-    optimizer: kind,
-    learningRate: stage.learningRate ?? learningRate,
-    warmupSteps: stage.warmup,
-    curve: stage.curve,
-    layerDecay: stage.layerDecay,
-    batchNorm: stage.batchNorm,
-    optimizerState: stage.optimizerState,
-    onEnter: stage.onEnter,
-    ...(stage.onWorse === 'rollback' && { onWorse: stage.onWorse }),
-    l2sp: stage.l2sp,
-    microBatch: stage.microBatch ?? microBatchOf(spec, facts),
-    // A decay of 0 is equivalent to no EMA.
-    emaDecay: (stage.ema ?? train.ema?.decay ?? 0) || null,
-  });
-  const resolved = expanded.map((stage, index) => {
-    const { localSteps = 1, ...scaled } = scaledStage(resolve(stage), spec, {
-      trainSamples,
-      shardFactor,
-      written: stages?.[index],
-    });
-    return { ...scaled, ...resolveLocalSteps(stage.localSteps ?? train.localSteps ?? localSteps, spec) };
-  });
-  const hasFreshViews = spec.data.views === undefined && Boolean(facts.samples?.augment.length);
-  return hasLoraPreset(spec) ? completeLoraStages(resolved, { hasFreshViews }) : resolved;
-}
-
-/** The fields are set only if they change training, so that other jobs keep their digests. One shard has nothing to average. */
-function resolveLocalSteps(localSteps: number, spec: JobSpec): Pick<ResolvedStage, 'localSteps' | 'normalizesRounds'> {
-  if (localSteps === 1 || spec.data.shards === 1) return {};
-  return { localSteps, ...(hasFourthDefaults(spec) && { normalizesRounds: true }) };
-}
-
-function advanceRule(rule: NonNullable<z.infer<typeof stageSchema>['advanceOn']>): AdvanceRule {
-  return { ...rule, mode: rule.mode ?? (isLowerBetter(rule.metric) ? 'min' : 'max') };
 }
 
 function defaultOptimizer({ usualRate: learningRate = 1e-3 }: Pick<JobFacts, 'usualRate'>): OptimizerChoice {
   return optimizerSchema.parse({ adam: { learningRate } });
 }
 
-function resolveOptimizer(choice: OptimizerChoice): { kind: Optimizer; learningRate: number } {
+function resolveOptimizer(choice: OptimizerChoice): { optimizer: Optimizer; learningRate: number } {
   const [name] = Object.keys(choice) as (keyof typeof choice)[];
   invariant(name !== undefined, 'an optimizer without a key passed the schema');
   const { learningRate = 0, ...settings } = choice[name] ?? {};
-  return { kind: { kind: name, ...settings } as Optimizer, learningRate };
+  return { optimizer: { kind: name, ...settings } as Optimizer, learningRate };
 }
 
 function resolveCache({ memory, disk, shared, alsoFor }: NonNullable<ParsedJob['job']['spec']['trainers']['cache']>) {
@@ -324,17 +238,4 @@ function resolveEngine(parsed: ParsedJob, { hasTensorflow }: JobFacts): EngineKi
     `${location}: found ${threads}, but TensorFlow is not installed, so engine auto selects wasm, ` +
       'which is single-threaded; expected 1',
   );
-}
-
-/** Steps after which a model has usually learned the dataset's response format. */
-const targetSteps = 100;
-const epochsMin = 3;
-const chatEpochsMax = 10;
-
-/**
- * The default maximum epochs of a chat job's stage. Packing can turn hundreds of short conversations into a few
- * sequences, so the default for text would give too few steps to learn the response format.
- */
-function chatEpochs(sequences: number, sequencesPerStep: number): number {
-  return Math.min(Math.max(Math.ceil((targetSteps * sequencesPerStep) / sequences), epochsMin), chatEpochsMax);
 }

@@ -7,8 +7,10 @@ import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import { withHeaderCopy } from '@thaw/datasets/remote/local-copy.ts';
 import { withFaultsAsBadSamples } from '@thaw/datasets/remote/object-faults.ts';
 import { remoteSample } from '@thaw/datasets/remote/remote-files.ts';
-import { hasFourthDefaults } from '@thaw/job/defaults-version.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { hasClips, samplingRules } from '@thaw/job/rules/input-rules.ts';
+import type { RuleContext } from '@thaw/job/rules/rule.ts';
+import { applyRules } from '@thaw/job/rules/rule.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
@@ -17,7 +19,7 @@ import { type ClipSettings, clipSizeOf, type StatedSampling } from '@thaw/tasks/
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { pMapIterable } from 'p-map';
 
-export interface SamplingOptions {
+export interface SamplingOptions extends Pick<RuleContext, 'trace'> {
   /** Returns the result of typicalSeconds(). Absent if there is no dataset. */
   readonly seconds?: (() => Promise<number | undefined>) | undefined;
   /** The preprocessing that a resumed run started with. */
@@ -30,15 +32,15 @@ export async function withSampling(
   source: ModelSource,
   options: SamplingOptions = {},
 ): Promise<JobSpec> {
-  if (modalityOf(spec.task) !== clipModality || !hasFourthDefaults(spec)) return spec;
+  if (!hasClips(spec)) return spec;
   const input: StatedSampling = spec.model.input ?? {};
   const facts = { stated: source.preprocessing, frames: clipSizeOf(source.graph)?.frames };
   // The runs of a recurring job are compared with each other, so its sampling must not change as the dataset grows.
   const isMeasured = needsDurations(input, facts) && spec.repeat === undefined && takesSegments(source);
-  const { sampling, segments }: StatedSampling =
+  const fitted: StatedSampling =
     options.startedWith ??
     defaultSampling(input, { ...facts, seconds: isMeasured ? await options.seconds?.() : undefined });
-  return { ...spec, model: { ...spec.model, input: { ...(sampling && { sampling, segments }), ...input } } };
+  return applyRules(samplingRules, spec, { spec, fitted, trace: options.trace });
 }
 
 /** Image models, video transformers and trained models do. Any other 3D model may need a fixed number of frames. */

@@ -4,9 +4,6 @@
 import type { Graph } from '@thaw/graph/graph.ts';
 import { supportsBuckets } from '@thaw/graph/length-buckets.ts';
 import { rankedCount } from '@thaw/graph/stages/ranked.ts';
-import { hasSixthDefaults } from '@thaw/job/defaults-version.ts';
-import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
-import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { forwardMacs, stepMacs } from '@thaw/models/mac-count.ts';
 import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { sampleCounts } from './plan-job.ts';
@@ -17,13 +14,16 @@ const repayingMacsMin = 1e16;
 
 type Planned = Pick<PreparedJob, 'job' | 'graph' | 'stages' | 'manifest'>;
 
-export function withCompilation(spec: JobSpec, planned: Planned): ResolvedJob {
+export function jobRepaysCompilation(planned: Planned): boolean {
   const { job, graph } = planned;
   // The compilation check cannot know which blocks `ranked(n)` will train, and does not run the previous task's model.
   const isCovered = !job.retention && job.stages.every(({ select }) => rankedCount(select) === null);
-  const isOpen = isCovered && job.trainers.gpus > 0 && hasSixthDefaults(spec) && isVerifiable(graph);
-  const compiles = spec.trainers.compile ?? (isOpen && jobMacs(planned) * sharePerShape(planned) >= repayingMacsMin);
-  return compiles ? { ...job, trainers: { ...job.trainers, compile: true } } : job;
+  return (
+    isCovered &&
+    job.trainers.gpus > 0 &&
+    isVerifiable(graph) &&
+    jobMacs(planned) * sharePerShape(planned) >= repayingMacsMin
+  );
 }
 
 /** Whether compilation shortens inference on this many samples. */

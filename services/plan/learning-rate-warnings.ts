@@ -3,10 +3,10 @@
 import { shortText } from '@thaw/common/text/number-text.ts';
 import { adapterLayers } from '@thaw/graph/adapters/adapters.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
-import { hasFirstDefaults } from '@thaw/job/defaults-version.ts';
-import { fineTuningRate } from '@thaw/job/fit-preset.ts';
-import { stageRateMax } from '@thaw/job/large-dataset.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { stageRateMax } from '@thaw/job/rules/large-dataset.ts';
+import { isInVersion } from '@thaw/job/rules/rule.ts';
+import { fineTuningRate, gentleUnfreezing } from '@thaw/job/rules/stage-rules.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
@@ -25,7 +25,8 @@ export function learningRateWarnings(spec: JobSpec, graph: Graph, stages: readon
   const adapters = new Set(graph.adapters?.flatMap(adapterLayers));
   return stages.flatMap(({ stage: { name, optimizer, learningRate, layerDecay }, layers }, index) => {
     const isAdaptive = optimizer.kind !== 'sgd' && optimizer.kind !== 'momentum';
-    const isChosen = spec.train.optimizer ?? (listed ? listed[index]?.learningRate : !hasFirstDefaults(spec));
+    const isChosen =
+      spec.train.optimizer ?? (listed ? listed[index]?.learningRate : isInVersion(gentleUnfreezing, spec));
     const isChecked = isAdaptive && (isTransformer(graph) || !isChosen);
     const unfreezes = layers.some((path) => path.startsWith('backbone/') && !adapters.has(path));
     if (!isChecked || !unfreezes || learningRate * layerDecay < 10 * usual) return [];

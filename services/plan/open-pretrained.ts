@@ -1,6 +1,7 @@
 // Loads a job's pretrained model and adapts its input to the job's samples.
 
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
@@ -8,8 +9,11 @@ import { replaceHead } from '@thaw/graph/head.ts';
 import { withBlocksUpTo } from '@thaw/graph/head-search/candidates.ts';
 import { timeLine, withTimeLine } from '@thaw/graph/windows.ts';
 import { sampleSettingsOf } from '@thaw/job/cross-checks.ts';
-import { allowsLinearProbe } from '@thaw/job/linear-probe.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
+import { frameRules, hasClips } from '@thaw/job/rules/input-rules.ts';
+import { allowsLinearProbe } from '@thaw/job/rules/linear-probe.ts';
+import type { RuleContext } from '@thaw/job/rules/rule.ts';
+import { applyRules } from '@thaw/job/rules/rule.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { inflateForClips, inSegments } from '@thaw/models/sources/inflate-for-clips.ts';
 import type { ModelSource, OpenOptions } from '@thaw/models/sources/model-source.ts';
@@ -19,9 +23,7 @@ import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import type { ResolvedSamples } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { type SamplingOptions, withSampling } from './clip-sampling.ts';
-import { keepsDetector } from './detection-defaults.ts';
 import { locateModelField, withJobLocation } from './error-locations.ts';
-import { withVideoInput } from './video-defaults.ts';
 
 export interface Pretrained {
   /** The source model, adapted to the job's input shape. */
@@ -34,7 +36,7 @@ export interface Pretrained {
   readonly samples: ResolvedSamples;
 }
 
-export interface PretrainedOptions extends Omit<OpenOptions, 'commit'> {
+export interface PretrainedOptions extends Omit<OpenOptions, 'commit'>, Pick<RuleContext, 'trace'> {
   readonly sampling?: SamplingOptions;
   /** Absent if there is no dataset. */
   readonly countTrainSamples?: () => Promise<number>;
@@ -48,7 +50,7 @@ export async function openPretrained(
   options: PretrainedOptions,
 ): Promise<Pretrained> {
   const usual = await openSource(parsed, given, options);
-  const spec = await withVideoInput(given, usual, options.countTrainSamples);
+  const spec = hasClips(given) ? await withFrames(given, usual, options) : given;
   // A transformer's graph is built for one input size.
   const isResized = spec.model.input?.size !== given.model.input?.size;
   const loaded = isResized ? await openSource(parsed, spec, options) : usual;
@@ -80,6 +82,33 @@ export async function openPretrained(
   const cut = windows === undefined ? requestedCut : source.defaultCut;
   const backbone = replaceHead(source.graph, { cut, head: [], inputShape: inputShapeOf(source.graph) });
   return { source, cut, trunk: backbone, samples };
+}
+
+async function withFrames(
+  spec: JobSpec,
+  { preprocessing = {}, largeDatasetSize }: ModelSource,
+  { countTrainSamples, trace }: PretrainedOptions,
+): Promise<JobSpec> {
+  const trainClips = (largeDatasetSize && (await countTrainSamples?.())) || 0;
+  return applyRules(frameRules, spec, {
+    spec,
+    trace,
+    isTrained: 'frames' in preprocessing,
+    largeDatasetSize,
+    trainClips,
+  });
+}
+
+/**
+ * Whether the job fine-tunes the source's own detection heads. Any other job uses a detector as a backbone. Throws
+ * JobInvalid if the loss needs those heads and the job has none.
+ */
+function keepsDetector({ task, model, train }: JobSpec, source: Pick<ModelSource, 'detectorClasses'>): boolean {
+  const canKeep = task === 'objectDetection' && !!source.detectorClasses && !model.head && model.cut === undefined;
+  if (!train.loss?.setPrediction) return canKeep && !train.loss;
+  if (canKeep) return true;
+  const expected = 'expected a DETR model without model.head and model.cut, or another loss';
+  throw new ThawError('JobInvalid', `spec.train.loss: found setPrediction, which needs object queries; ${expected}`);
 }
 
 function openSource(

@@ -8,7 +8,6 @@ import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { trainersHaveTensorflow } from '@thaw/common/environment/tensorflow-library.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { annotatedSize } from '@thaw/common/labels/annotations.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { type ChunkedData, chunkSamples } from '@thaw/datasets/chunking/chunk-samples.ts';
 import type { ChunkingCallback } from '@thaw/datasets/chunking/chunking-progress.ts';
@@ -31,6 +30,11 @@ import { lossMaskStats } from '@thaw/job/loss-mask-stats.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
 import { type Overrides, resolveJob } from '@thaw/job/resolve.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { denseRules } from '@thaw/job/rules/dense-rules.ts';
+import { gridRules } from '@thaw/job/rules/input-rules.ts';
+import { type Recipe, recipeRules } from '@thaw/job/rules/recipe-rules.ts';
+import type { RuleEffect } from '@thaw/job/rules/rule.ts';
+import { applyRules } from '@thaw/job/rules/rule.ts';
 import { baseShards } from '@thaw/job/schema/data.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { withAdapterWeights } from '@thaw/models/adapted-model.ts';
@@ -39,21 +43,16 @@ import { pretrainedOutputs } from '@thaw/models/sources/pretrained-head.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { buildTrainableModel, type TrainableModel } from './build-model.ts';
 import { measuredSeconds, type SamplingOptions, samplingWarnings, typicalSeconds } from './clip-sampling.ts';
-import { withCompilation } from './compile-default.ts';
 import { centerCropOf, cropWarnings } from './crop-warnings.ts';
-import { withDetectionDefaults } from './detection-defaults.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
 import { jobWarnings } from './job-warnings.ts';
 import { isTransformer, learningRateWarnings, localRateWarnings } from './learning-rate-warnings.ts';
-import { withLoraAdapters } from './lora-defaults.ts';
 import { openPretrained, type Pretrained } from './open-pretrained.ts';
 import { planJob, sampleCounts } from './plan-job.ts';
 import { prepareStages } from './prepare-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { openPreviousTask, type PreviousTask, withPreviousTask } from './previous-task.ts';
-import { withSegmentationDefaults } from './segmentation-defaults.ts';
 import { type StoredDataset, storedChunks } from './stored-dataset.ts';
-import { headSearchOf, withVideoAugmentation, withVideoSchedule } from './video-defaults.ts';
 
 export interface PrepareOptions {
   readonly jobText: string;
@@ -113,16 +112,24 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   const { grid, labels } = objectiveOf(parsed.job.spec.task);
   const needsDataFirst = grid || (modalityOf(parsed.job.spec.task).canBeInline && !labelRules(labels).isUnlabeled);
   const earlyDataset = needsDataFirst ? (stored?.data ?? (await index())) : null;
-  const spec = earlyDataset ? withGridInput(parsed.job.spec, earlyDataset.manifest) : parsed.job.spec;
+  const trace: RuleEffect[] = [];
+  const given = parsed.job.spec;
+  const spec = earlyDataset
+    ? applyRules(gridRules, given, { spec: given, trace, manifest: earlyDataset.manifest })
+    : given;
   // The number and durations of the videos determine a video model's input, after the model is known to exist.
   let [dataset, seconds]: [IndexedDataset | undefined, Promise<number | undefined>?] = [earlyDataset ?? stored?.data];
   const videos = async (): Promise<IndexedDataset> => (dataset ??= await index());
   const measure = async () => typicalSeconds(await videos());
   const countTrainSamples = async () => sampleCounts((await videos()).manifest).train;
-  const sampling: SamplingOptions = { startedWith: overrides.preprocessing, seconds: () => (seconds ??= measure()) };
+  const sampling: SamplingOptions = {
+    trace,
+    startedWith: overrides.preprocessing,
+    seconds: () => (seconds ??= measure()),
+  };
   const pretrained = await openPretrained(
     { parsed, spec },
-    { ...sourceOptions, hub, begunWith, sampling, countTrainSamples, arePairs: earlyDataset?.arePairs },
+    { ...sourceOptions, hub, begunWith, trace, sampling, countTrainSamples, arePairs: earlyDataset?.arePairs },
   );
   dataset ??= await index(await eosTokenFor(spec.task, pretrained.source.tokenizer));
   const data = dataset;
@@ -132,7 +139,7 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   const cut = stored
     ? storedChunks(stored, samples)
     : await withJobLocation(parsed, () => chunkSamples({ data, samples }, chunking), locateDataField);
-  const completed = withTaskDefaults(parsed, pretrained, { ...factsOf(spec, pretrained, cut), hasTensorflow });
+  const completed = withRecipe(parsed, pretrained, { ...factsOf(spec, pretrained, cut), hasTensorflow, trace });
   const job = resolveJob(completed.parsed, completed.facts, overrides);
   const model = await buildTrainableModel(
     { parsed, job, pretrained },
@@ -144,19 +151,25 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
     () => openPreviousTask(job, original, sourceOptions),
     locateRetentionField,
   );
-  const prepared = await assemble(parsed, { job, model, cut, previousTask, sampling }, options);
+  const prepared = await assemble(parsed, { job, model, cut, previousTask, sampling, trace }, options);
   return { ...prepared, ...(await withJobLocation(parsed, () => sharedCacheLocation(job, options))) };
 }
 
-/** Applies the defaults that only some tasks have. */
-function withTaskDefaults(given: ParsedJob, { source, trunk }: Pretrained, facts: JobFacts) {
-  const trainSamples = facts.labels.values.length;
-  const isDetector = source.detectorClasses !== undefined;
-  const parsed = withSegmentationDefaults(withDetectionDefaults(given, { isDetector, trainSamples }), trainSamples);
-  const spec = withVideoSchedule(parsed.job.spec, trunk, trainSamples);
+/** Completes the job file with the recipe of its task. */
+function withRecipe(parsed: ParsedJob, { source, trunk }: Pretrained, facts: JobFacts) {
+  const given = parsed.job.spec;
+  const known = {
+    ...facts,
+    spec: given,
+    trunk,
+    isDetector: source.detectorClasses !== undefined,
+    trainSamples: facts.labels.values.length,
+  };
+  const recipe: Recipe = { ...applyRules(denseRules, given, known), augment: facts.samples.augment };
+  const { augment, search, ...spec } = applyRules(recipeRules, recipe, known);
   return {
-    parsed: { ...parsed, job: { ...parsed.job, spec: withLoraAdapters(spec, trunk) } },
-    facts: { ...facts, samples: withVideoAugmentation(spec, facts.samples), search: headSearchOf(spec, trunk, facts) },
+    parsed: { ...parsed, job: { ...parsed.job, spec } },
+    facts: { ...facts, samples: { ...facts.samples, augment }, search },
   };
 }
 
@@ -167,15 +180,6 @@ function requireOneSplit({ data: { split } }: JobSpec, { dividedBy }: IndexedDat
     'JobInvalid',
     'spec.data.split: found fractions, but the dataset assigns the splits, by a column "split" or by file names; remove one of the two',
   );
-}
-
-/** Derives unset input settings from the sizes of the training images. */
-function withGridInput(spec: JobSpec, { sets }: DataManifest): JobSpec {
-  const modality = modalityOf(spec.task);
-  if (!modality.gridInput) return spec;
-  const sizes = Array.from(sets.train.regions ?? [], annotatedSize);
-  const input = { ...modality.gridInput(spec.model.input ?? {}, sizes) };
-  return { ...spec, model: { ...spec.model, input } };
 }
 
 /** Collects the defaults that come from the model and the dataset. */
@@ -211,23 +215,24 @@ interface Parts {
   readonly cut: ChunkedData;
   readonly previousTask: PreviousTask | null;
   readonly sampling: SamplingOptions;
+  readonly trace: RuleEffect[];
 }
 
 async function assemble(
   parsed: ParsedJob,
-  { job: resolved, model, cut, previousTask, sampling }: Parts,
+  { job: resolved, model, cut, previousTask, sampling, trace }: Parts,
   options: PrepareOptions,
 ): Promise<PreparedJob> {
   const { graph, source, learned } = model;
   const data = previousTask && !options.stored ? withPreviousTask(cut.data, previousTask) : cut.data;
   const { manifest, root, remote, missing, reading, labelForm } = data;
-  const { job: staged, stages } = await prepareStages(parsed, {
+  const { job, stages } = await prepareStages(parsed, {
     job: resolved,
     graph,
     manifest,
     weights: model.weights,
+    trace,
   });
-  const job = withCompilation(parsed.job.spec, { job: staged, graph, stages, manifest });
   const digest = jobDigest(job, { model: source.digest, data: manifest.digest });
   const warnings = [
     ...(source.warnings ?? []),
@@ -245,6 +250,7 @@ async function assemble(
     job,
     jobDigest: digest,
     defaults: parsed.job.spec.defaults ?? latestDefaults,
+    trace,
     modelDigest: source.digest,
     ...(parsed.job.spec.train.schedule?.stages === undefined && { hasPreset: true }),
     ...(job.data.shards !== baseShards(parsed.job.spec.data) && { hasScaledBatch: true }),

@@ -5,39 +5,32 @@ import { shardSize } from '@thaw/common/data/shards.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import { stageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
-import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
 import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
 import { partitionFor } from '@thaw/graph/stages/partition.ts';
 import { rankedCount, requireRankable, withBlocksBySize, withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { timeLine, windowsOfSample } from '@thaw/graph/windows.ts';
-import { hasSixthDefaults } from '@thaw/job/defaults-version.ts';
 import type { StagePlan } from '@thaw/job/job-plan.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { RuleContext } from '@thaw/job/rules/rule.ts';
+import { applyRules } from '@thaw/job/rules/rule.ts';
 import { epochSettingsDigest, stageSettingsDigest } from '@thaw/job/settings-digests.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/schedule/steps.ts';
 import { checkStatistics } from './check-statistics.ts';
-import { withCopyStages } from './copy-stages.ts';
 import { locateStageField, withJobLocation } from './error-locations.ts';
-import { gpuMemoryBytes, type SizedJob } from './gpu-memory.ts';
+import type { SizedJob } from './gpu-memory.ts';
 import { requireGpuTensors } from './gpu-tensors.ts';
 import { requireCutmixGrid } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { withStageBoundaries } from './stage-boundaries.ts';
-import { hasVideoDefaults } from './video-defaults.ts';
+import { compiled, plannedRules } from './rule-list.ts';
 
-interface StageInputs extends Pick<SizedJob, 'weights'> {
+interface StageInputs extends Pick<SizedJob, 'weights'>, Pick<RuleContext, 'trace'> {
   readonly job: ResolvedJob;
   readonly graph: Graph;
   readonly manifest: DataManifest;
 }
-
-/** The rest of 24 GB allows for the estimate's error, fragmentation and the CUDA context. */
-const estimatedBytesMax = 18e9;
-/** All parts but the last run twice, so the fewest that fit are the fastest. */
-const partCounts = [1, 2, 3, 4, 6, 8];
 
 /**
  * Prepares the stages, and completes the job with their settings that depend on the whole model. Throws JobInvalid with the
@@ -47,14 +40,15 @@ export async function prepareStages(
   parsed: ParsedJob,
   inputs: StageInputs,
 ): Promise<Pick<PreparedJob, 'job' | 'stages'>> {
-  const { spec } = parsed.job;
-  const prepare = async (job: ResolvedJob) => ({ job, stages: await prepareInOrder(parsed, { ...inputs, job }) });
-  const checked = await prepare(inputs.job);
-  if (!hasVideoDefaults(spec)) return checked;
-  const isRounded = spec.model.features?.precision !== 'float32';
-  const bounded = withStageBoundaries(inputs.job, inputs.graph, isRounded);
-  const { job, stages } = await prepare(hasSixthDefaults(spec) ? withCopyStages(bounded, inputs.graph) : bounded);
-  return prepare(withActivationCheckpoints({ ...inputs, job }, stages));
+  let { job } = inputs;
+  let stages = await prepareInOrder(parsed, inputs);
+  for (const rule of plannedRules) {
+    const before = job;
+    job = applyRules([rule], job, { ...inputs, spec: parsed.job.spec, stages });
+    if (job.stages !== before.stages) stages = await prepareInOrder(parsed, { ...inputs, job });
+  }
+  // The rules size a stage for the uncompiled step, to which a job can fall back.
+  return { job: parsed.job.spec.trainers.compile ? compiled(job) : job, stages };
 }
 
 async function prepareInOrder(parsed: ParsedJob, { job, graph, manifest }: StageInputs): Promise<PreparedStage[]> {
@@ -134,31 +128,4 @@ function stagePlan(job: ResolvedJob, stage: ResolvedStage, { index, manifest }: 
     ...(onWorse && { onWorse }),
     ...(ranked !== null && { ranked }),
   };
-}
-
-/**
- * Gives activation checkpoints to the stages of a video job that would not fit on a GPU with 24 GB (ADR 41). They can
- * change the rounding, so they depend on the job and never on the GPU or the trainers.
- */
-function withActivationCheckpoints(sized: SizedJob, stages: readonly PreparedStage[]): ResolvedJob {
-  const { job, graph } = sized;
-  // A single trainer holds the most gradients.
-  const alone = { ...sized, job: { ...job, trainers: { ...job.trainers, min: 1 } } };
-  // A batch normalization is folded into the layer before it, whose output then does not exist.
-  const folded = new Set(graph.layers.flatMap(({ kind, inputs }) => (kind === 'BatchNormalization' ? inputs : [])));
-  const cutPoints = new Set(cutPointsOf(graph).filter((path) => path.startsWith('backbone/') && !folded.has(path)));
-  const fitted = stages.map((planned) => {
-    const { stage, partition, layers, statistics } = planned;
-    const trained = partition.suffix.slice(partition.suffix.findIndex((path) => layers.includes(path)));
-    const cuts = trained.filter((path) => cutPoints.has(path));
-    // Batch statistics would be measured twice.
-    const counts = partCounts.filter((parts) => parts === 1 || (parts <= cuts.length && statistics.moved.length === 0));
-    const candidates = counts.map((parts) => {
-      const ends = Array.from({ length: parts - 1 }, (_, i) => Math.floor(((i + 1) * cuts.length) / parts));
-      return parts === 1 ? stage : { ...stage, checkpoints: ends.map((end) => cuts[end - 1] as string) };
-    });
-    const fits = (one: typeof stage): boolean => gpuMemoryBytes(alone, { ...planned, stage: one }) <= estimatedBytesMax;
-    return candidates.find(fits) ?? candidates.at(-1) ?? stage;
-  });
-  return { ...job, stages: fitted };
 }

@@ -11,6 +11,7 @@ import type { WeightSpec } from '@thaw/graph/layers/layer.ts';
 import type { StageStatistics } from '@thaw/graph/stages/batch-statistics.ts';
 import type { JobPlan, StagePlan } from '@thaw/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { RuleEffect } from '@thaw/job/rules/rule.ts';
 import type { OriginModule } from '@thaw/models/peft/peft-modules.ts';
 import type { PretrainedFiles } from '@thaw/results/report.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
@@ -21,6 +22,8 @@ export interface PreparedJob {
   readonly job: ResolvedJob;
   /** Version of the defaults that the job was resolved with. */
   readonly defaults: number;
+  /** The rules that have changed the job, in order. */
+  readonly trace?: readonly RuleEffect[];
   readonly jobDigest: Digest;
   readonly modelDigest: Digest;
   /** Set if the stages come from a preset, so that `--set` cannot address one of them. */

@@ -3,7 +3,7 @@
 import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { roughTimeText } from '@thaw/common/text/number-text.ts';
 import type { GuessedJob } from '@thaw/datasets/guessing/guess-job.ts';
-import { benefitsFromUnfreezing, fineTuningSamplesMin } from '@thaw/job/fine-tuning-stage.ts';
+import { benefitsFromUnfreezing, fineTuningSamplesMin } from '@thaw/job/rules/fine-tuning-stage.ts';
 import type { BatchSettings, GpuSettings } from '@thaw/plan/gpu-settings.ts';
 import { Document, type Scalar } from 'yaml';
 

@@ -2,6 +2,7 @@
 
 import { classSummary } from '@thaw/common/data/class-counts.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import {
   bytesText,
   durationText,
@@ -14,6 +15,7 @@ import {
 import { type PlanSummary, planSummary, type StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import { measureJob } from '@thaw/inference/process/inference-process.ts';
 import type { ClipCost } from '@thaw/plan/clip-costs.ts';
+import { explainJob, sideEffects } from '@thaw/plan/explain-job.ts';
 import { plannedCacheWarnings } from '@thaw/plan/feature-space.ts';
 import { gpuReserveBytes } from '@thaw/plan/gpu-batches.ts';
 import { decodeSecondsOf } from '@thaw/plan/gpu-feeding.ts';
@@ -42,6 +44,7 @@ import { defaultColumns } from '@thaw/terminal/text-columns.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, Option } from 'commander';
 import type { Gpu } from '../../setup/gpus.mjs';
+import { explanationText } from '../planning/explain-text.ts';
 import { batchLines, feedingLines } from '../planning/gpu-advice-lines.ts';
 import { gpuScalingLines } from '../planning/gpu-scaling-lines.ts';
 import { scaleLines, scaleSummary } from '../planning/scale-text.ts';
@@ -51,7 +54,7 @@ import { planSweep } from '../sweep/plan-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';
 import { gpuHardware } from './gpu-hardware.ts';
-import { prepareFile } from './prepare-file.ts';
+import { parseFile, prepareFile } from './prepare-file.ts';
 
 interface PlanOptions extends FieldOptions {
   readonly trainers?: number;
@@ -62,6 +65,7 @@ interface PlanOptions extends FieldOptions {
   readonly insecurePlaintext: boolean;
   readonly folds?: number;
   readonly measure: boolean;
+  readonly explain: boolean;
   readonly json: boolean;
 }
 
@@ -84,8 +88,10 @@ export function planCommand(world: World): Command {
     .option('--insecure-plaintext', 'assume connections between nodes without TLS', false)
     .option('--folds <n>', 'plan a cross-validation with this many folds', positiveInteger)
     .option('--measure', 'time a few samples and estimate the speedup from more trainers', false)
+    .option('--explain', 'list the values that affect the weights, with their rules and fields', false)
     .option('--json', 'print JSON', false)
     .action(async (job: string, options: PlanOptions) => {
+      if (options.explain) return explain(world, job, options);
       if (await isForSweep(world, job, options)) {
         const { text, ...plan } = await planSweep(world, job, {
           set: fieldOverrides(options),
@@ -102,7 +108,11 @@ export function planCommand(world: World): Command {
       });
       const prepared = await withDecodeSeconds(world, read, options);
       const times = options.measure ? await measured(world, prepared) : null;
-      const warnings = [...(prepared.plan.warnings ?? []), ...plannedCacheWarnings(prepared, world.cacheDirectory)];
+      const warnings = [
+        ...(prepared.plan.warnings ?? []),
+        ...plannedCacheWarnings(prepared, world.cacheDirectory),
+        ...sideEffects(prepared),
+      ];
       const { json, text } = planOf(
         { ...prepared, plan: { ...prepared.plan, warnings } },
         { options, times, env: world.env },
@@ -110,6 +120,17 @@ export function planCommand(world: World): Command {
       writeText(world.stdout, options.json ? `${JSON.stringify(json, null, 2)}\n` : text);
     });
   return addFieldOptions(command);
+}
+
+async function explain(world: World, job: string, options: PlanOptions): Promise<void> {
+  if (await isForSweep(world, job, options))
+    throw new ThawError('NotSupported', `${job}: found a sweep or --folds; --explain expects a single job`);
+  const prepared = await prepareFile(world, job, { set: fieldOverrides(options) });
+  const { defaults, trace = [] } = prepared;
+  const values = explainJob(prepared, (await parseFile(world, job, options)).given);
+  const rules = trace.filter(({ changed }) => changed.length > 0).map(({ rule }) => rule);
+  const explanation = { defaults, values, rules, sideEffects: sideEffects(prepared) };
+  writeText(world.stdout, options.json ? `${JSON.stringify(explanation, null, 2)}\n` : explanationText(explanation));
 }
 
 interface PlanInputs {

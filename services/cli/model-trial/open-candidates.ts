@@ -4,8 +4,8 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { parametersOf } from '@thaw/graph/weights/parameters.ts';
-import { allowsLinearProbe } from '@thaw/job/linear-probe.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
+import { allowsLinearProbe } from '@thaw/job/rules/linear-probe.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { requireKnownModel } from '@thaw/models/hub/hub-model.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';

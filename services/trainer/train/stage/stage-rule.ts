@@ -5,7 +5,7 @@ import type { WeightRole } from '@thaw/graph/layers/layer.ts';
 import { blocksOf } from '@thaw/graph/stages/blocks.ts';
 import { linearProbeWeights, standardizationOf } from '@thaw/graph/standardization.ts';
 import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
-import { linearProbeBiasRate } from '@thaw/job/linear-probe.ts';
+import { linearProbeBiasRate } from '@thaw/job/rules/linear-probe.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { UpdateRule } from '../state/update-rule.ts';
 import type { JobContext } from './job-context.ts';

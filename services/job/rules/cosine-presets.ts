@@ -1,11 +1,11 @@
 // Expands presets into stages of fixed length with warmup and cosine decay. Boxes and masks become precise only as the
 // learning rate decays, so these stages do not stop early. A stage that trains until a plateau may precede them.
 
-import type { Preset, StageInput } from '@thaw/job/presets.ts';
-import { baseShards } from '@thaw/job/schema/data.ts';
-import type { JobSpec } from '@thaw/job/schema/job.ts';
-import { defaultEpochs, defaultPreset, type Schedule, scheduleSchema } from '@thaw/job/schema/train.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
+import { baseShards } from '../schema/data.ts';
+import type { JobSpec } from '../schema/job.ts';
+import { defaultEpochs, defaultPreset, type Schedule, scheduleSchema } from '../schema/train.ts';
+import type { Preset, StageInput } from './presets.ts';
 
 export interface StagePlan extends Pick<StageInput, 'name' | 'trainable' | 'batchNorm' | 'onEnter' | 'onWorse'> {
   /** The peak learning rate, as a multiple of the optimizer's. */

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseJobFile } from '../parse.ts';
+import { resolveStages } from '../resolve.ts';
 import { hasFineTuningStage } from './fine-tuning-stage.ts';
-import { fitPreset } from './fit-preset.ts';
-import { parseJobFile } from './parse.ts';
-import { presetStages } from './presets.ts';
 
 function specOf(task: string, preset: string, fields: object = {}) {
   const job = { task, model: 'hf:a/b', data: 'data.jsonl', train: { schedule: { preset } }, ...fields };
@@ -21,31 +20,31 @@ test('by default, backbone fine-tuning requires 100 training samples for NER and
 });
 
 test('full fine-tuning for NER has one stage of about 200 steps, whose best epoch has the highest entity F1', () => {
-  const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: true };
   const stagesFor = (stepsPerEpoch: number) => {
-    const fit = {
-      ...options,
-      trainSamples: 8 * stepsPerEpoch,
-      stepsPerEpoch,
-      microBatchMax: 16,
-      probeWidth: undefined,
-    };
-    const spec = specOf('tokenClassification', 'full');
-    return fitPreset(presetStages('full', options), spec, { ...fit, isTransformer: true });
+    const labels = { names: [], values: new Array<number>(16 * stepsPerEpoch).fill(0) };
+    return resolveStages(
+      specOf('tokenClassification', 'full', { train: { microBatch: 2, schedule: { preset: 'full' } } }),
+      { blocks: 6, isTransformer: true, labels },
+    );
   };
-  assert.deepEqual(stagesFor(50), [
-    {
-      name: 'all',
-      trainable: ['head/**', 'backbone/**'],
-      epochs: 4,
-      advanceOn: { metric: 'entityF1', patience: 3 },
-      curve: 'cosine',
-      learningRate: 5e-5,
-      warmup: 25,
-    },
-  ]);
+  const [stage, ...others] = stagesFor(50);
   assert.deepEqual(
-    [13, 1000].map((steps) => stagesFor(steps)[0]?.epochs),
-    [10, 3],
+    [stage, ...others],
+    [
+      {
+        ...stage,
+        name: 'all',
+        select: ['head/**', 'backbone/**'],
+        length: { kind: 'epochs', epochs: 4 },
+        advanceOn: { metric: 'entityF1', mode: 'max', patience: 3, minDelta: 0 },
+        curve: 'cosine',
+        learningRate: 5e-5,
+        warmupSteps: 25,
+      },
+    ],
+  );
+  assert.deepEqual(
+    [13, 1000].map((steps) => stagesFor(steps)[0]?.length),
+    [10, 3].map((epochs) => ({ kind: 'epochs', epochs })),
   );
 });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
-import { resolvedTinyJob, someLabels } from '../../test/support/fixtures/resolved-tiny-job.ts';
-import type { Fields } from '../../test/support/fixtures/tiny-job.ts';
-import type { JobFacts } from './job-facts.ts';
-import type { Overrides } from './resolve.ts';
+import { resolvedTinyJob, someLabels } from '../../../test/support/fixtures/resolved-tiny-job.ts';
+import type { Fields } from '../../../test/support/fixtures/tiny-job.ts';
+import type { JobFacts } from '../job-facts.ts';
+import type { Overrides } from '../resolve.ts';
 
 interface Changes {
   readonly model?: Fields;

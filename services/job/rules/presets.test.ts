@@ -4,7 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { globPattern } from '@thaw/common/text/glob.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
-import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
+import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
 import { type Preset, presetStages } from './presets.ts';
 
 const presets = ['linear-probe', 'last-blocks', 'lp-ft', 'ulmfit', 'fastai', 'full', 'auto'] as const;

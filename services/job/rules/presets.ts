@@ -3,8 +3,8 @@
 import { allAdapters } from '@thaw/graph/stages/select.ts';
 import type { Objective } from '@thaw/tasks/objectives/objective.ts';
 import type { z } from 'zod';
-import type { stageSchema } from './schema/stage.ts';
-import { defaultEpochs } from './schema/train.ts';
+import type { stageSchema } from '../schema/stage.ts';
+import { defaultEpochs } from '../schema/train.ts';
 
 export type StageInput = z.input<typeof stageSchema> & { readonly trainable: string[] };
 export type Preset = 'linear-probe' | 'last-blocks' | 'lp-ft' | 'lp-lora' | 'ulmfit' | 'fastai' | 'full' | 'auto';

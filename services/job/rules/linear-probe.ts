@@ -6,10 +6,11 @@ import type { HeadChoice } from '@thaw/common/schema/head-layer.ts';
 import type { HeadLayer } from '@thaw/graph/head.ts';
 import { standardizedFeaturesMax } from '@thaw/graph/standardization.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
-import { hasFirstDefaults } from './defaults-version.ts';
+import type { StageFacts } from '../job-facts.ts';
+import type { JobSpec } from '../schema/job.ts';
+import { presetOf } from '../schema/train.ts';
+import { optionsOf } from './option-rules.ts';
 import type { Preset } from './presets.ts';
-import type { JobSpec } from './schema/job.ts';
-import { presetOf } from './schema/train.ts';
 
 /** The presets that first train the head alone until it stops improving. */
 const headFirst: readonly (Preset | undefined)[] = ['linear-probe', 'last-blocks', 'lp-ft', 'auto'];
@@ -18,7 +19,7 @@ export function trainsHeadFirst(spec: JobSpec): boolean {
   const { model, train, task } = spec;
   const preset = presetOf(train.schedule);
   if (preset === 'lp-lora') return true;
-  if (hasFirstDefaults(spec) || model.adapters || objectiveOf(task).predictions.isGenerative) return false;
+  if (!optionsOf(spec).mayProbe || model.adapters || objectiveOf(task).predictions.isGenerative) return false;
   return headFirst.includes(preset);
 }
 
@@ -67,4 +68,10 @@ export function probeLearningRate(width: number, stepsPerEpoch: number): number 
 /** Factor on the bias's learning rate. Centered features cannot shift the logit of a rare class; only the bias can. */
 export function linearProbeBiasRate(width: number): number {
   return 2 * Math.sqrt(width);
+}
+
+/** The number of features, if the head is a linear probe. */
+export function probeWidthOf(spec: JobSpec, { features = [], labels, ...facts }: StageFacts): number | undefined {
+  const isProbe = isLinearProbe(spec, { ...facts, features, trainSamples: labels?.values.length ?? 0 });
+  return isProbe ? features.at(-1) : undefined;
 }

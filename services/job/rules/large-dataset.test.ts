@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decisiveFields } from './job-digest.ts';
-import type { JobFacts } from './job-facts.ts';
-import { parseJobFile } from './parse.ts';
-import { type Overrides, resolveJob } from './resolve.ts';
+import { decisiveFields } from '../job-digest.ts';
+import type { JobFacts } from '../job-facts.ts';
+import { parseJobFile } from '../parse.ts';
+import { type Overrides, resolveJob } from '../resolve.ts';
 
 /** Resolves a job for V-JEPA 2 with this many training clips. `set` is as on the command line. */
 function resolved(samples: number, set: readonly string[] = [], overrides: Overrides = {}, usualRate = 1e-4) {

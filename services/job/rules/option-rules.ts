@@ -1,0 +1,90 @@
+// The rules that need neither the model nor the dataset. They select how those are read.
+
+import type { JobSpec } from '../schema/job.ts';
+import type { Rule } from './rule.ts';
+import { applyRules } from './rule.ts';
+
+export interface JobOptions {
+  readonly groupsDuplicates?: true;
+  readonly groupsBucketDuplicates?: true;
+  readonly readsAnimations?: true;
+  readonly hasSearchFolds?: true;
+  readonly mayBucket?: true;
+  readonly hasNerConventions?: true;
+  readonly mayProbe?: true;
+  readonly choosesModel?: true;
+}
+
+type Spec = Pick<JobSpec, 'task' | 'defaults'>;
+
+export function optionsOf(spec: Spec): JobOptions {
+  return applyRules(optionRules, {}, { spec });
+}
+
+export const optionRules: readonly Rule<JobOptions, { readonly spec: Spec }>[] = [
+  {
+    name: 'model-trial',
+    since: 4,
+    when: '`thaw init` on videos or semantic segmentation',
+    sets: 'the backbone, by a trial on the data',
+    why: 'No backbone is the best in every domain.',
+    apply: (options) => ({ ...options, choosesModel: true }),
+  },
+  {
+    name: 'duplicates',
+    since: 2,
+    when: 'local samples are exact duplicates',
+    sets: 'one split and fold for them',
+    why: 'A copy in the test set inflates the metrics.',
+    apply: (options) => ({ ...options, groupsDuplicates: true }),
+  },
+  {
+    name: 'bucket-duplicates',
+    since: 5,
+    when: 'objects in a bucket are exact duplicates',
+    sets: 'one split and fold for them',
+    why: 'A copy in the test set inflates the metrics.',
+    apply: (options) => ({ ...options, groupsBucketDuplicates: true }),
+  },
+  {
+    name: 'animations',
+    since: 5,
+    when: 'a video dataset has animated GIFs',
+    sets: 'a clip for each',
+    why: 'Some datasets have no other format.',
+    apply: (options) => ({ ...options, readsAnimations: true }),
+  },
+  {
+    name: 'search-folds',
+    since: 5,
+    when: 'video classification has groups',
+    sets: 'folds of the head search that keep groups together',
+    why: 'The search must score on unseen groups.',
+    apply: (options, { spec }) =>
+      spec.task === 'videoClassification' ? { ...options, hasSearchFolds: true } : options,
+  },
+  {
+    name: 'length-buckets',
+    since: 3,
+    when: 'texts differ in length',
+    sets: 'padding to their length bucket',
+    why: 'Padding costs time.',
+    apply: (options) => ({ ...options, mayBucket: true }),
+  },
+  {
+    name: 'ner-conventions',
+    since: 4,
+    when: 'the task is NER',
+    sets: 'Viterbi decoding, and hashtags and usernames as single words',
+    why: 'Both prevent partial entities.',
+    apply: (options) => ({ ...options, hasNerConventions: true }),
+  },
+  {
+    name: 'head-first',
+    since: 2,
+    when: 'a preset starts with the head alone',
+    sets: 'mean pooling in text encoders, and enables the rules for the probe',
+    why: 'A frozen [CLS] token is a weak feature.',
+    apply: (options) => ({ ...options, mayProbe: true }),
+  },
+];

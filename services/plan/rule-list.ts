@@ -1,0 +1,73 @@
+// All rules, in the order in which they resolve a job. The last ones are here, because they need the stages' costs.
+
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { batchRules } from '@thaw/job/rules/batch-rules.ts';
+import { denseRules } from '@thaw/job/rules/dense-rules.ts';
+import { headRules } from '@thaw/job/rules/head-rules.ts';
+import { frameRules, gridRules, hasClips, samplingRules } from '@thaw/job/rules/input-rules.ts';
+import { optionRules } from '@thaw/job/rules/option-rules.ts';
+import { recipeRules } from '@thaw/job/rules/recipe-rules.ts';
+import type { Rule, RuleContext, RuleText } from '@thaw/job/rules/rule.ts';
+import { stageRules } from '@thaw/job/rules/stage-rules.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
+import { withActivationCheckpoints } from './activation-checkpoints.ts';
+import { jobRepaysCompilation } from './compile-default.ts';
+import { withCopyStages } from './copy-stages.ts';
+import type { PreparedJob } from './prepared-job.ts';
+import { withStageBoundaries } from './stage-boundaries.ts';
+
+interface PlannedFacts extends RuleContext, Pick<PreparedJob, 'graph' | 'stages' | 'manifest' | 'weights'> {
+  readonly spec: JobSpec;
+}
+
+export const compiled = (job: ResolvedJob): ResolvedJob => ({ ...job, trainers: { ...job.trainers, compile: true } });
+
+export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
+  {
+    name: 'shared-boundary',
+    since: 5,
+    when: 'stages of a video job train the backbone',
+    sets: 'one cache boundary for them, in float16 or at the frames',
+    why: 'Features inside a video model are larger than the frames.',
+    apply: (job, { spec, graph }) =>
+      hasClips(spec) ? withStageBoundaries(job, graph, spec.model.features?.precision !== 'float32') : job,
+  },
+  {
+    name: 'compact-copies',
+    since: 6,
+    when: 'a stage of a video job has no frozen prefix',
+    sets: 'training on compact copies of the clips',
+    why: 'Decoding the originals in every epoch leaves the GPU idle.',
+    apply: (job, { spec, graph }) => (hasClips(spec) ? withCopyStages(job, graph) : job),
+  },
+  {
+    name: 'activation-checkpoints',
+    since: 5,
+    when: 'a stage of a video job needs more than a 24 GB GPU',
+    sets: 'the fewest activation checkpoints that fit',
+    why: 'Such GPUs are common.',
+    apply: (job, facts) => (hasClips(facts.spec) ? withActivationCheckpoints({ ...facts, job }, facts.stages) : job),
+  },
+  {
+    name: 'compilation',
+    since: 6,
+    when: "a transformer's GPU job takes an A100 about ten minutes or more",
+    sets: 'compilation in bfloat16',
+    why: 'Compiling takes two or three minutes.',
+    apply: (job, facts) =>
+      facts.spec.trainers.compile === undefined && jobRepaysCompilation({ ...facts, job }) ? compiled(job) : job,
+  },
+];
+
+export const allRules: readonly RuleText[] = [
+  ...optionRules,
+  ...gridRules,
+  ...frameRules,
+  ...samplingRules,
+  ...denseRules,
+  ...recipeRules,
+  ...batchRules,
+  ...stageRules,
+  ...headRules,
+  ...plannedRules,
+];
