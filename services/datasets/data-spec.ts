@@ -25,6 +25,7 @@ export function dataSpecOf({
     split: resolveSplit(split, repeat),
     ...(!options.groupsDuplicates && { splitsDuplicates: true }),
     ...(!options.groupsBucketDuplicates && { splitsBucketDuplicates: true }),
+    ...(!options.keepsClassShares && { poolsClasses: true }),
     ...(!options.readsAnimations && { skipsAnimations: true }),
     ...(options.hasSearchFolds && { hasHeadSearch: true }),
     labels: objectiveOf(task).labels,

@@ -25,6 +25,8 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   readonly splitsDuplicates?: true;
   /** Set if those in a bucket are, as with `spec.defaults: 4` and earlier. */
   readonly splitsBucketDuplicates?: true;
+  /** See `Fractions`. */
+  readonly poolsClasses?: true | undefined;
   /** Set if animated images are not found as clips, as with `spec.defaults: 4` and earlier. */
   readonly skipsAnimations?: true;
   /** Set if the job may search for its head, which needs folds that keep groups intact. */

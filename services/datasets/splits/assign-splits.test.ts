@@ -245,3 +245,25 @@ test('a validation or test set that is created automatically is stratified by cl
   const tested = [...sets.keys()].filter((i) => sets[i] === 'test').map((i) => i % 10);
   assert.equal(tested.sort().join(''), '00112233445566778899');
 });
+
+for (const [pattern, isReported] of [
+  ['LABEL/signer_N/I.mp4', true],
+  ['PN/LABEL/I.mp4', true],
+  ['LABEL/UserN_takeI.mp4', true],
+  ['LABEL/anna-N/I.mp4', true],
+  ['LABEL/LABEL-N/I.mp4', false],
+  ['LABEL/tractorN_I.mp4', false],
+] as const) {
+  test(`paths such as ${pattern} cause ${isReported ? 'a' : 'no'} warning about people in several splits`, () => {
+    const id = (i: number) =>
+      pattern
+        .replace('N', `${i % 4}`)
+        .replace('I', `${i}`)
+        .replaceAll('LABEL', i % 8 < 4 ? 'run' : 'jump');
+    const { warnings } = assignSplits(
+      samples(64, (i) => ({ id: id(i) })),
+      { split, of: anySample },
+    );
+    assertMessages(warnings, isReported ? [/several splits.*group$/] : []);
+  });
+}

@@ -14,6 +14,7 @@ import type { ListedSample, SampleList } from '../sample-list.ts';
 import { annotatedNames, emptySplit, missingClasses } from './class-checks.ts';
 import { hasFolds, splitByFold } from './folds.ts';
 import { type LikelyGroups, likelyGroups, regrouped } from './likely-groups.ts';
+import { sourceNameWarnings } from './source-names.ts';
 import { type DuplicateOptions, groupedForFolds, splitWithDuplicates } from './split-duplicates.ts';
 import { mapColumn, type SplitSample } from './units.ts';
 
@@ -29,19 +30,19 @@ export interface AssignedSplits {
   readonly warnings: readonly string[];
 }
 
-export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels'> & DuplicateOptions;
+export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'poolsClasses'> & DuplicateOptions;
 
 /** Splits the samples. Throws DataInvalid if the requested folds are impossible. */
 export function assignSplits(
   listed: SampleList,
-  { split, of, labels = 'classes', dataRules, duplicates }: SplitOptions,
+  { split, of, labels = 'classes', dataRules, duplicates, poolsClasses }: SplitOptions,
 ): AssignedSplits {
   const rules = labelRules(labels);
   const groups = inferredGroups(listed, { split, of, dataRules });
   if (split.kind === 'explicit' || arePresplit(listed)) {
     if (split.kind === 'hash' && split.fold) throw presplitFoldsError(listed);
     const given = Array.from(listed, ({ set = 'train' }) => set);
-    const complete = withMissingSplit(listed, given, { split, groups, labels, dataRules, duplicates });
+    const complete = withMissingSplit(listed, given, { split, groups, labels, dataRules, duplicates, poolsClasses });
     const { sets, warnings } =
       rules.textLayout === 'question' ? withIntactContexts(listed, complete.sets) : { ...complete, warnings: [] };
     return {
@@ -66,8 +67,12 @@ export function assignSplits(
   const mayLack = rules.stored === 'classSet';
   const divide = (samples: Column<SplitSample>): SplitName[] =>
     fold
-      ? splitByFold(groupedForFolds(samples, { fold, mayLack }, duplicates), { ...split, fold, mayLack }, dataRules)
-      : splitWithDuplicates(samples, split, { dataRules, duplicates });
+      ? splitByFold(
+          groupedForFolds(samples, { fold, mayLack }, duplicates),
+          { ...split, fold, mayLack, poolsClasses },
+          dataRules,
+        )
+      : splitWithDuplicates(samples, { ...split, poolsClasses }, { dataRules, duplicates });
   if (groups) {
     const whole = stratified(regrouped(listed, groups));
     // All folds must agree on whether groups stay intact, so the decision cannot depend on one fold's splits.
@@ -85,7 +90,9 @@ export function assignSplits(
       };
   }
   const sets = divide(stratified(listed));
-  return { sets, dividedBy: 'fractions', notes: [method], warnings: groupLeakageWarnings(listed, sets, groups) };
+  const warnings =
+    groups || split.group !== undefined ? groupLeakageWarnings(listed, sets, groups) : sourceNameWarnings(listed, sets);
+  return { sets, dividedBy: 'fractions', notes: [method], warnings };
 }
 
 /** Completes the summary of a dataset with its splits and its skipped rows. */
@@ -120,7 +127,7 @@ const takenFrom = {
   validation: { from: 'train', share: 0.1, notice: 'using 10% of the training samples for validation' },
 } as const;
 
-interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'dataRules' | 'duplicates'> {
+interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'dataRules' | 'duplicates' | 'poolsClasses'> {
   readonly groups: LikelyGroups | null;
   readonly labels: LabelKind;
 }
@@ -129,7 +136,7 @@ interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'dataRules' |
 function withMissingSplit(
   listed: SampleList,
   given: readonly SplitName[],
-  { split, groups, labels, dataRules, duplicates }: MissingSplitOptions,
+  { split, groups, labels, dataRules, duplicates, poolsClasses }: MissingSplitOptions,
 ): Pick<AssignedSplits, 'sets' | 'notes'> {
   const missing = splitNames.filter((set) => !given.includes(set));
   const [set] = missing;
@@ -145,7 +152,7 @@ function withMissingSplit(
   const shares = { train: 0, validation: 0, test: 0, [from]: 1 - share, [set]: share };
   const newSplits = splitWithDuplicates(
     part,
-    { ...shares, isStable: split.kind === 'hash' ? split.isStable : undefined },
+    { ...shares, poolsClasses, isStable: split.kind === 'hash' ? split.isStable : undefined },
     { dataRules, duplicates },
   );
   const sets = [...given];

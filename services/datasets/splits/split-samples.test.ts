@@ -147,12 +147,13 @@ test('hash-based splitting assigns a sample by its group name, or by its ID if i
   );
 });
 
-test('a stratified split adds samples to a test set that would be far too small', () => {
-  const tested = (singles: number): number => {
+test('only earlier defaults fill a far too small test set from the one common class', () => {
+  const tested = (singles: number, poolsClasses?: true): number => {
     const samples = Array.from({ length: 8 + singles }, (_, i) => ({ id: `${i}`, label: i < 8 ? 'usual' : `${i}` }));
-    return splitSamples(samples, { train: 6, validation: 1, test: 1 }).filter((set) => set === 'test').length;
+    return splitSamples(samples, { train: 6, validation: 1, test: 1, poolsClasses }).filter((set) => set === 'test')
+      .length;
   };
-  assert.deepEqual([tested(8), tested(9)], [1, 2]);
+  assert.deepEqual([tested(8, true), tested(9, true), tested(9)], [1, 2, 1]);
 });
 
 /** How many samples of each class a split gets, of classes with so many samples. */
@@ -179,4 +180,17 @@ test('split sizes are rounded so that they add up to the number of samples', () 
     countsIn(set, [10], { train: 11, validation: 4, test: 5 }),
   );
   assert.deepEqual(counts, [5, 2, 3]);
+});
+
+test('common classes keep their share of the held-out samples, however many rare classes there are', () => {
+  for (const rareClasses of [40, 400]) {
+    const labels = [...new Array(30).fill('common'), ...Array.from({ length: 2 * rareClasses }, (_, i) => `${i >> 1}`)];
+    const sets = splitSamples(
+      labels.map((label, i) => ({ id: `${i}`, label })),
+      fractions,
+    );
+    const counts = (some: readonly string[]) =>
+      ['validation', 'test'].map((set) => some.filter((one) => one === set).length);
+    assert.deepEqual([...counts(sets.slice(0, 30)), ...counts(sets)], [3, 3, labels.length / 10, labels.length / 10]);
+  }
 });

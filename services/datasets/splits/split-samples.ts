@@ -7,6 +7,7 @@ import type { Column } from '@thaw/common/data/columns.ts';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { splitNames } from '@thaw/common/data/manifest.ts';
 import { coverClasses, coverTrainingClasses } from './cover-classes.ts';
 import { perSplit } from './per-split.ts';
 import { type SplitSample, type Units, unitName, unitsOf } from './units.ts';
@@ -20,6 +21,8 @@ export interface Fractions {
    * before samples were added has never seen a sample of the later test set.
    */
   readonly isStable?: true | undefined;
+  /** Set if common classes get no more held-out samples than rare ones, as with `spec.defaults: 5` and earlier. */
+  readonly poolsClasses?: true | undefined;
 }
 
 /** Minimum size of a split as a fraction of its target. A smaller split is the result of per-class rounding. */
@@ -34,7 +37,7 @@ export function splitSamples(
   if (fractions.isStable) return Array.from(samples, (sample) => splitAt(hashToUnit(unitName(sample)), fractions));
   const units = unitsOf(samples);
   let sets = splitByClass(units, fractions);
-  if (dataRules !== 1 && isRoundedAway(sets, units, fractions)) sets = splitAcrossClasses(units, fractions);
+  if (dataRules !== 1 && isRoundedAway(sets, units, fractions)) sets = splitAcrossClasses(units, fractions, sets);
   if (units.showSeveral) coverTrainingClasses(sets, units);
   if (!isReadBy(3, dataRules) && hasRoom(units, fractions)) coverClasses(sets, units, targetSizes(units, fractions));
   return Array.from(units.ofSamples, (unit) => sets[unit] as SplitName);
@@ -71,15 +74,25 @@ function isRoundedAway(sets: readonly SplitName[], { sizes, ofSamples, hasGroups
 
 /**
  * Splits classes that are too small to stratify: test and validation take samples from the classes round-robin until
- * they reach their target sizes. The last sample of each class stays in the training set.
+ * they reach their target sizes. The last sample of each class stays in the training set. A class that `stratified` has in
+ * every split stays as it is.
  */
-function splitAcrossClasses({ order, sizes, labels, ofSamples }: Units, fractions: Fractions): SplitName[] {
-  const byClass = groupBy(order, (unit) => labels[unit]);
-  const queue = roundRobin([...byClass.values()].map((units) => units.slice(0, -1)));
-  const sets: SplitName[] = Array.from(sizes, () => 'train');
+function splitAcrossClasses(
+  { order, sizes, labels, ofSamples }: Units,
+  fractions: Fractions,
+  stratified: readonly SplitName[],
+): SplitName[] {
+  const splits = splitNames.filter((set) => fractions[set] > 0).length;
+  const isRare = (units: readonly number[]) =>
+    fractions.poolsClasses || new Set(units.map((unit) => stratified[unit])).size < splits;
+  const rare = [...groupBy(order, (unit) => labels[unit]).values()].filter(isRare);
+  const queue = roundRobin(rare.map((units) => units.slice(0, -1)));
+  const sets = [...stratified];
+  for (const unit of rare.flat()) sets[unit] = 'train';
   for (const set of ['test', 'validation'] as const) {
     const share = fractionOf(set, fractions);
     let wanted = share > 0 ? Math.max(1, Math.round(ofSamples.length * share)) : 0;
+    for (const [unit, own] of sets.entries()) if (own === set) wanted -= sizes[unit] as number;
     while (wanted > 0) {
       const { value: unit } = queue.next();
       if (unit === undefined) break;

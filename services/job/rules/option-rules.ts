@@ -7,6 +7,7 @@ import { applyRules } from './rule.ts';
 export interface JobOptions {
   readonly groupsDuplicates?: true;
   readonly groupsBucketDuplicates?: true;
+  readonly keepsClassShares?: true;
   readonly readsAnimations?: true;
   readonly hasSearchFolds?: true;
   readonly mayBucket?: true;
@@ -45,6 +46,14 @@ export const optionRules: readonly Rule<JobOptions, { readonly spec: Spec }>[] =
     sets: 'one split and fold for them',
     why: 'A copy in the test set inflates the metrics.',
     apply: (options) => ({ ...options, groupsBucketDuplicates: true }),
+  },
+  {
+    name: 'long-tail',
+    since: 6,
+    when: 'most classes are too small to stratify',
+    sets: 'the full share of validation and test samples for the others',
+    why: 'The metrics would ignore the most common classes.',
+    apply: (options) => ({ ...options, keepsClassShares: true }),
   },
   {
     name: 'animations',

@@ -178,3 +178,10 @@ test('a session column is not used for grouped splitting if each session is a si
     [true, false],
   );
 });
+
+test('scattered numbers cause a warning if their column is named like a person or an identifier', async () => {
+  for (const name of ['signer', 'Performer No', 'dancer_id', 'cowID', 'width']) {
+    const { warnings } = await listWith({ [name]: (i) => (i >> 2) % 10 });
+    assert.equal(warnings.join().includes(`data.split.group: "${name}"`), name !== 'width', name);
+  }
+});

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { CountList } from '@thaw/common/data/columns.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
+import { suggestsSource } from '../../splits/source-names.ts';
 import {
   columnKey,
   fillsTemplate,
@@ -94,7 +95,11 @@ function sourceColumns({ header, rows }: CsvRows, known: TableColumns, { of, has
     const isKnown = groupColumnNames.has(columnKey(header[position] as string));
     const column = { position, isKnown, keys: keys.packed() };
     const stats = statsOf(column.keys);
-    const rank = rankOf(stats, { ...kind, isKnown });
+    const isSuggested =
+      suggestsSource(header[position] as string) &&
+      stats.values >= valuesMin &&
+      stats.shared >= sharedMin * stats.files;
+    const rank = rankOf(stats, { ...kind, isKnown }) ?? (isSuggested ? 0 : null);
     if (rank === null || (label !== undefined && isLabel(column, stats.values, classes.packed()))) return [];
     return [{ ...column, rank, values: stats.values }];
   });
