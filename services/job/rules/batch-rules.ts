@@ -62,7 +62,7 @@ export const batchRules: readonly Rule<Batch, BatchFacts>[] = [
     sets: '16, 32 or 64 shards',
     why: 'Each GPU needs a shard.',
     yieldsTo: [
-      { field: 'train.microBatch' },
+      { field: 'train.microBatch', until: 5 },
       { field: 'train.ema' },
       { field: 'train.optimizer', until: 4 },
       { field: 'train.schedule.stages', until: 4 },

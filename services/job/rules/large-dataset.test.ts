@@ -54,7 +54,6 @@ test('the default hyperparameters for a large dataset do not depend on the numbe
 
 for (const setting of [
   'data.shards=8',
-  'train.microBatch=8',
   'train.ema.decay=0.99',
   'model.head=[{flatten: {}}]',
   'task=languageModeling',
@@ -113,3 +112,13 @@ for (const [setting, head, unfrozen] of [
     assert.deepEqual(resolved(200_000, [...setting, 'defaults=4']).data.shards, 8);
   });
 }
+
+test('train.microBatch sets every stage, and keeps the shards from defaults 6 on', () => {
+  for (const [defaults, shards] of [
+    [5, 8],
+    [6, 32],
+  ]) {
+    const { data, stages } = resolved(200_000, [lastBlocks, 'train.microBatch=4', `defaults=${defaults}`]);
+    assert.deepEqual([data.shards, ...stages.map(({ microBatch }) => microBatch)], [shards, 4, 4, 4]);
+  }
+});

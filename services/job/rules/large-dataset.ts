@@ -40,7 +40,7 @@ export const largeDatasetRules: readonly StageRule[] = [
     apply: eachStage((stage, facts, index) => {
       const [factor, written] = [shardFactor(facts), facts.spec.train.schedule?.stages?.[index]];
       if (factor === 1) return null;
-      const isGrown = isHead(stage) && !written?.microBatch;
+      const isGrown = isHead(stage) && !written?.microBatch && !facts.spec.train.microBatch;
       const microBatch = isGrown ? Math.min(headMicroBatchMax, factor * stage.microBatch) : stage.microBatch;
       const rateFactor = Math.sqrt((factor * microBatch) / stage.microBatch);
       const limit = isHead(stage)
