@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { type ConditionType, conditionOf } from '@thaw/cluster/fine-tune-job.ts';
+import { downloadBudget } from '@thaw/common/data/download-budget.ts';
 import { apiVersion, jobKind } from '@thaw/job/schema/job.ts';
 import { setField, withFields } from '@thaw/job/set-fields.ts';
 import { withBucket } from '../../../bench/large-video/scenarios.ts';
@@ -28,7 +29,7 @@ const spec = {
   ...fields,
   task: 'videoClassification',
   model: { ...setup.model, source: 'file:model' },
-  train: { ...fields.train, schedule: { preset: 'lp-lora', epochs: 14 } },
+  train: { ...fields.train, schedule: { preset: 'lp-lora', epochs: 30 } },
   snapshot: { everySeconds: 1 },
   // Without a cache, every epoch needs the bucket.
   trainers: { cache: { memory: '0', disk: '0' }, resources: { requests: { cpu: '500m' } } },
@@ -80,12 +81,13 @@ async function finalReport() {
 }
 
 async function interruptions(bucket: SimulatedBucket): Promise<void> {
-  await thawOutput(['run', 'JOB.yaml', '--out', 'local', '--trainers', '1'], { cwd, env: bucket.env });
+  // The stage must outlast all interruptions.
+  bucket.latencyMilliseconds = 2000;
   await applyJob();
   let step = await trainsBeyond(0);
   bucket.faults = { refused: 1 };
   const outage = await messageOf('Failed');
-  Object.assign(bucket, { faults: {}, latencyMilliseconds: 1000 });
+  bucket.faults = {};
   if (commit)
     await install()
       .then(() => inNamespace('delete', `ftj/${name}`))
@@ -104,6 +106,7 @@ async function interruptions(bucket: SimulatedBucket): Promise<void> {
   bucket.latencyMilliseconds = 0;
   await runCommandsIn(await messageOf('Failed'));
   await continuesNear(step);
+  await thawOutput(['run', 'JOB.yaml', '--out', 'local', '--set', 'trainers={replicas: 1}'], { cwd, env: bucket.env });
   const [resumed, local] = [await finalReport(), await reportIn(cwd, 'local')];
   // The exported weights are the head's if the stage is rolled back.
   const digestsOf = ({ weightsDigest, stages }: typeof local) => [
@@ -130,7 +133,8 @@ async function divergence(): Promise<void> {
   assert.equal(report.corrections?.[0]?.step, Number(report.stages[0]?.steps) + 1);
 }
 
-const reachable = { ...setup, host };
+// The 48 training clips must exceed a trainer's download buffer.
+const reachable = { ...setup, host, clipBytes: Math.ceil(downloadBudget(new Float64Array()) / 30) };
 await withBucket(reachable, async (bucket) => {
   await (commit ? (await releaseOf(commit)).install() : install());
   await kubectl('create', 'namespace', namespace);
