@@ -1,7 +1,16 @@
-// Defects of the kernels that only compiled programs use, for the tests of the fallback.
+// Faults of the whole GPU, and defects of the kernels that only compiled programs use.
 #include "null-gpu.h"
+#include <unistd.h>
 
 static int corrupted;
+static const char *fault_file, *fault;
+
+__attribute__((constructor)) static void read_fault(void) {
+  fault_file = setting("NULL_GPU_FAULT_FILE", "");
+  fault = setting("NULL_GPU_FAULT", "error");
+}
+
+int has_fault(const char *kind) { return *fault_file && strcmp(fault, kind) == 0 && access(fault_file, F_OK) == 0; }
 
 int has_defect(const char *kernel, const char *effect) {
   char name[64];

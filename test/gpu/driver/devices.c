@@ -140,9 +140,7 @@ static int elements_per_thread(double blocks, double threads, uint32_t **argumen
 
 // Counts a launch. Returns whether a real GPU would accept its dimensions.
 static int launch(const Function *function, Dim3 grid, Dim3 block, Timeline *stream, int elements) {
-  static const char *fault_file;
-  if (!fault_file) fault_file = setting("NULL_GPU_FAULT_FILE", "");
-  if (*fault_file && access(fault_file, F_OK) == 0) return 0;
+  if (has_fault("error")) return 0;
   uint64_t threads = (uint64_t)block.x * block.y * block.z;
   int is_valid = grid.x && grid.y && grid.z && grid.x <= INT32_MAX && grid.y <= GRID_SIDE_MAX &&
                  grid.z <= GRID_SIDE_MAX && threads && threads <= THREADS_PER_BLOCK;

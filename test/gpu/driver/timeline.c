@@ -9,7 +9,7 @@
 #include <time.h>
 
 // A launch blocks while QUEUE_DEPTH kernels are pending. Handles up to DEFAULT_STREAM_MAX name the default stream.
-enum { NOT_READY = 600, QUEUE_DEPTH = 1024, DEFAULT_STREAM_MAX = 2 };
+enum { NOT_READY = 600, ILLEGAL_ADDRESS = 700, QUEUE_DEPTH = 1024, DEFAULT_STREAM_MAX = 2 };
 
 struct Timeline { double end; int has_kernels; };
 
@@ -104,13 +104,17 @@ void run_copy(Timeline *stream, Engine engine, double bytes, int is_pinned) {
   if (!is_pinned && (engine == DOWNLOADS || bytes > SMALL_BYTES)) wait_for(stream);
 }
 
-void wait_for(Timeline *timeline) { sleep_until(end_of(timeline)); }
+void wait_for(Timeline *timeline) {
+  while (has_fault("hang")) sleep_until(now() + 0.1);
+  sleep_until(end_of(timeline));
+}
+
 int has_kernels(Timeline *stream) { return resolve(stream)->has_kernels; }
 
 // Streams and events -------------------------------------------------------------------------------------------------
 
 static int create(Timeline **made) { return *made = calloc(1, sizeof **made), OK; }
-static int query(Timeline *timeline) { return end_of(timeline) > now() ? NOT_READY : OK; }
+static int query(Timeline *timeline) { return has_fault("hang") || end_of(timeline) > now() ? NOT_READY : OK; }
 static int synchronize(Timeline *timeline) { return tally("sync", 0), wait_for(timeline), OK; }
 
 int cuStreamCreate(Timeline **stream) { return create(stream); }
@@ -119,7 +123,7 @@ int cuStreamIsCapturing(Timeline *stream, int *status) { return *status = 0, OK;
 int cuStreamQuery(Timeline *stream) { return query(stream); }
 int cuEventCreate(Timeline **event) { return create(event); }
 int cuEventDestroy_v2(Timeline *event) { return free(event), OK; }
-int cuEventQuery(Timeline *event) { return query(event); }
+int cuEventQuery(Timeline *event) { return has_fault("abort") ? ILLEGAL_ADDRESS : query(event); }
 int cuEventElapsedTime(float *milliseconds, Timeline *start, Timeline *end) { return *milliseconds = 1, OK; }
 
 int cuStreamSynchronize(Timeline *stream) { return synchronize(stream); }
