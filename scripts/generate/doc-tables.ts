@@ -4,6 +4,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
+import { failureRules } from '@thaw/coordinator/core/failures/policy.ts';
 import { benchmarkTables, headlineTable } from './benchmarks/benchmark-tables.ts';
 import { exampleIndex } from './example-index.ts';
 import { tableOf } from './markdown-table.ts';
@@ -21,6 +22,7 @@ export async function docTables(root: string): Promise<[string, string][]> {
   const pages = await Promise.all(names.map((name) => readFile(path.join(root, name), 'utf8')));
   const tables = new Map<string, string>([
     ['error codes', errorTable()],
+    ['failure policy', policyTable()],
     ['fields of a sweep', tableOf(['field', 'default', 'meaning'], sweepFields())],
     ['networks', modelTable()],
     ['examples', await exampleIndex(root)],
@@ -43,6 +45,22 @@ export function fillTables(name: string, page: string, tables: ReadonlyMap<strin
     if (text !== undefined) return `<!-- generated: ${table} -->\n\n${text}\n<!-- end -->`;
     throw new Error(`${name} has a marker for the unknown table "${table}"`);
   });
+}
+
+function policyTable(): string {
+  const rows = failureRules.map(({ codes, action, response, limit }) => [
+    codes.map((code) => `\`${code}\``).join(', '),
+    action,
+    response,
+    limit,
+  ]);
+  const others = [
+    'any other',
+    'fail',
+    'The error would recur on every trainer.',
+    'The trainer is in the trainer group, or training has not started.',
+  ];
+  return tableOf(['error', 'action', 'response', 'the job fails if'], [...rows, others]);
 }
 
 function errorTable(): string {

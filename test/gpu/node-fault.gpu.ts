@@ -1,29 +1,65 @@
-// One of a job's GPUs stops launching kernels.
+// One of a job's three GPUs refuses kernels, hangs or aborts TensorFlow. As root, each trainer is PID 1, as in a container.
 
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { newBoardBuffer, type Phase, phases, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
 import { type Disturbance, runJob } from '../../bench/large-video/scenarios.ts';
+import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { bucketJob } from '../e2e/chaos/bucket-job.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 
-for (const [stage, phase] of ['the extraction pass', 'an unfrozen stage'].entries()) {
-  test(`a job completes without a trainer whose GPU fails in ${phase}`, async (context) => {
+const secondsMax = 240;
+
+/** The variables with which fault-in-phase.cjs recognizes the phase and the stage. */
+function triggerIn(phase: Phase, stage: number): NodeJS.ProcessEnv {
+  const values = new Float64Array(newBoardBuffer());
+  const board = progressBoard(values.buffer);
+  board.enter(phase);
+  board.set({ stage: -1 });
+  const number = phases.indexOf(phase);
+  return {
+    NODE_OPTIONS: `--require ${JSON.stringify(path.join(repositoryRoot, 'test/gpu/fault-in-phase.cjs'))}`,
+    THAW_TEST_BOARD: JSON.stringify([
+      [values.indexOf(number), number],
+      [values.indexOf(-1), stage],
+    ]),
+  };
+}
+
+for (const [fault, phase, stage, reason] of [
+  ['error', 'features', 0, /Internal/],
+  ['error', 'compute', 1, /Internal/],
+  ['hang', 'features', 0, /TrainerHung.* in features/],
+  ['hang', 'compute', 1, /TrainerHung.* in compute/],
+  ['hang', 'exchange', 1, /TrainerHung.* in exchange/],
+  ['hang', 'evaluate', 1, /TrainerHung.* in evaluate/],
+  ['abort', 'compute', 1, /session closed/],
+] as const) {
+  test(`a job completes without a trainer whose GPU has the fault ${fault} in ${phase}`, async (context) => {
     const folder = await temporaryFolder(context);
     const { setup, ...options } = await bucketJob(folder, 80);
     const file = path.join(folder, 'fault');
     const disturb: Disturbance = async (job) => {
-      await job.until(({ generation, progress }) => generation > 0 && progress?.stage === stage);
-      await writeFile(file, '');
-      const { faults } = await job.until((status) => status.faults.length > 0);
-      context.diagnostic(JSON.stringify(faults));
+      const hasExited = (): boolean => job.host('trainer-0').pids.length === 0;
+      await job.until(() => hasExited() || job.seconds > secondsMax);
+      assert.ok(hasExited(), 'the faulty trainer still holds its GPU');
+      context.diagnostic(
+        `the trainer exited after ${Math.round((Date.now() - (await stat(file)).birthtimeMs) / 1000)} s`,
+      );
     };
-    const gpus = { gpu: { NULL_GPU_WORD: '1' }, firstGpu: { NULL_GPU_FAULT_FILE: file } };
-    const { events } = await runJob({ ...setup, ...gpus }, { ...options, replicas: 2, disturb });
+    const firstGpu = { NULL_GPU_FAULT: fault, NULL_GPU_FAULT_FILE: file, ...triggerIn(phase, stage) };
+    const trainers = { ...options.trainers, min: 2 };
+    const { events } = await runJob(
+      { ...setup, gpu: { NULL_GPU_WORD: '1' }, firstGpu },
+      { ...options, trainers, replicas: 3, disturb },
+    );
+    const lost = events.filter((event) => event.kind === 'trainerLost');
     assert.deepEqual(
-      events.flatMap((event) => (event.kind === 'trainerLost' ? [event.trainer] : [])),
+      lost.map(({ trainer }) => trainer),
       ['trainer-0'],
     );
+    assert.match(lost[0]?.reason ?? '', reason);
   });
 }

@@ -13,7 +13,7 @@ import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import { decodeState, encodeState, sameStored } from '@thaw/coordinator/core/state/stored-form.ts';
 import { createDirectives, type Directives } from '@thaw/coordinator/runtime/directives.ts';
 import { coreEvent } from '@thaw/coordinator/runtime/incoming.ts';
-import { createLiveness } from '@thaw/coordinator/runtime/liveness.ts';
+import { createLiveness, lossEvent } from '@thaw/coordinator/runtime/liveness.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import { restartLater } from './faults.ts';
 import { Housekeeping } from './housekeeping.ts';
@@ -266,9 +266,7 @@ export class CoordinatorProcess {
       // As in production, the coordinator's own delay does not count toward heartbeat timeouts.
       const late = Math.max(0, now - this.#tickedAt - 2 * tickMilliseconds);
       this.#tickedAt = now;
-      for (const { incarnation, reason } of this.#liveness.check(now, late)) {
-        this.post({ kind: 'lost', from: incarnation, reason });
-      }
+      for (const loss of this.#liveness.check(now, late)) this.post(lossEvent(loss, true));
       const isDue = now - resentAt >= resendMilliseconds;
       if (isDue) this.#repeat();
       this.#tickLater(isDue ? now : resentAt);

@@ -1,5 +1,5 @@
 // Decides whether and when an exited process is restarted. A crashed trainer is replaced, with exponential backoff per
-// trainer name. A trainer that reported its own error would fail again, so it is not restarted, and the run continues
+// trainer name. A trainer that reported its own error or keeps crashing is not restarted, and the run continues
 // only if enough other trainers are training. The policy is pure: it uses no processes, clocks or timers.
 
 import type { Exit } from './child.ts';
@@ -53,13 +53,14 @@ export type Verdict =
 
 export function restartDecision(ending: Ending, { isOver, isTraining, others, wanted, min }: RestartContext): Verdict {
   if (isOver || wanted === 0) return { kind: 'none' };
-  if (ending.gaveReason) return isTraining && others >= min ? { kind: 'giveUp' } : { kind: 'end', restarts: 0 };
+  const isDispensable = isTraining && others >= min;
+  if (ending.gaveReason) return isDispensable ? { kind: 'giveUp' } : { kind: 'end', restarts: 0 };
   if (others >= wanted) return { kind: 'none' };
   const { exit, readyMilliseconds } = ending;
   const deaths = readyMilliseconds !== null && readyMilliseconds >= stableMilliseconds ? 0 : ending.deaths;
   if (exit.code === 0) return { kind: 'restart', afterMilliseconds: finishedMilliseconds, deaths };
   const afterMilliseconds = backoffMilliseconds[deaths];
-  if (afterMilliseconds === undefined) return { kind: 'end', restarts: deaths };
+  if (afterMilliseconds === undefined) return isDispensable ? { kind: 'giveUp' } : { kind: 'end', restarts: deaths };
   return { kind: 'restart', afterMilliseconds, deaths: deaths + 1 };
 }
 

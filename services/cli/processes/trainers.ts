@@ -187,7 +187,9 @@ class TrainerSupervisor implements Trainers {
         return;
       case 'giveUp':
         this.#givenUp.add(name);
-        this.#options.warn(`${how}: [${reason?.code}] ${reason?.message}; not restarting it`);
+        this.#options.warn(
+          `${how}: ${reason ? `[${reason.code}] ${reason.message}` : 'it keeps crashing'}; not restarting it`,
+        );
         return;
       case 'end': {
         this.close();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { disconnectedCodes, errorCatalogue, errorCodeOf } from './catalogue.ts';
+import { errorCatalogue, errorCodeOf } from './catalogue.ts';
 
 for (const [text, code] of [
   ['BrokerLost', 'BrokerLost'],
@@ -16,12 +16,8 @@ it('only transient errors are retryable', () => {
   const worthIt = Object.entries(errorCatalogue).flatMap(([code, { retryable }]) => (retryable ? [code] : []));
   assert.deepEqual(worthIt.toSorted(), [
     ...['BlobCorrupt', 'BlobNotFound', 'BrokerLost', 'BucketUnavailable', 'ClusterFailed', 'CoordinatorLost'],
-    ...['NotUploaded', 'OutOfMemory', 'StorageFailed', 'TrainerLost'],
+    ...['NotUploaded', 'OutOfMemory', 'StorageFailed', 'TrainerHung', 'TrainerLost'],
   ]);
-});
-
-it('exactly three error codes indicate that a trainer has lost contact with the coordinator', () => {
-  assert.deepEqual(disconnectedCodes.toSorted(), ['BlobNotFound', 'CoordinatorLost', 'TermSuperseded']);
 });
 
 it('the errors for an invalid setting and for a missing component each suggest their own fix', () => {

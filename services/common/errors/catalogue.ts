@@ -141,6 +141,11 @@ export const errorCatalogue = {
     summary: 'A trainer exited or stopped responding.',
     remedy: 'Check its last log lines in the message, then resume with `thaw run --resume OUT`.',
   },
+  TrainerHung: {
+    retryable: true,
+    summary: "A trainer's computation or GPU stopped responding.",
+    remedy: "Look for `Xid` errors in the machine's `dmesg`, and reset or replace the GPU. Then resume the job.",
+  },
   CoordinatorLost: {
     retryable: true,
     summary: 'The coordinator exited or is unreachable.',
@@ -199,24 +204,6 @@ export const errorCatalogue = {
 } as const;
 
 export type ErrorCode = keyof typeof errorCatalogue;
-
-/** Codes that mean a trainer was disconnected or acted on a stale directive. These errors are transient. */
-export const disconnectedCodes: readonly ErrorCode[] = ['CoordinatorLost', 'TermSuperseded', 'BlobNotFound'];
-
-/** Codes of errors that a trainer's node can cause. GPU drivers and decoders report theirs as Internal. */
-export const nodeFaultCodes: readonly ErrorCode[] = [
-  'StorageFailed',
-  'BlobCorrupt',
-  'SourceNotFound',
-  'BucketUnavailable',
-  'BrokerLost',
-  'EngineUnavailable',
-  'GpuOutOfMemory',
-  'OutOfMemory',
-  'SetupMissing',
-  'SettingInvalid',
-  'Internal',
-];
 
 /** Parses an error code sent by another process. An unknown code becomes Internal. */
 export function errorCodeOf(text: string): ErrorCode {

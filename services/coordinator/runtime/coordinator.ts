@@ -26,7 +26,7 @@ import { createDirectives } from './directives.ts';
 import { createInbox } from './inbox.ts';
 import { coreEvent } from './incoming.ts';
 import { jobMonitor } from './job-monitor.ts';
-import { createLiveness } from './liveness.ts';
+import { createLiveness, lossEvent } from './liveness.ts';
 import type { CoordinatorPorts } from './ports.ts';
 import { createPublisher, type Publisher, type PublisherHandlers } from './publisher.ts';
 import { createSeenSamples } from './seen-samples.ts';
@@ -430,9 +430,7 @@ export class Coordinator {
       const now = clock.monotonic();
       const late = Math.max(0, now - tickedAt - 2 * tickMilliseconds);
       tickedAt = now;
-      for (const { incarnation, reason } of this.#liveness.check(now, late)) {
-        this.post({ kind: 'lost', from: incarnation, reason });
-      }
+      for (const loss of this.#liveness.check(now, late)) this.post(lossEvent(loss, this.#ports.isReplaced));
       if (now - resentAt >= resendMilliseconds) {
         resentAt = now;
         this.#directives.resend(this.#state);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { createLiveness, hungMilliseconds, reconnectMilliseconds, silenceMilliseconds, type Work } from './liveness.ts';
+import { hangTimeout } from '../core/failures/policy.ts';
+import { createLiveness, lossEvent, reconnectMilliseconds, silenceMilliseconds, type Work } from './liveness.ts';
 
 it('a trainer is lost if its session closes and it does not reconnect in time', () => {
   const liveness = createLiveness();
@@ -51,7 +52,7 @@ it('a trainer that was never seen or is no longer tracked is not reported as los
 
 describe('hang detection for a trainer whose heartbeats continue', () => {
   const beats = [0, 1, 2, 3, 4].map((second) => second * 1000);
-  const limit = hungMilliseconds / 1000;
+  const limit = hangTimeout.seconds;
 
   /** One heartbeat a second; what each reports is worked out from its second. Returns the seconds and reasons of losses. */
   function watched(seconds: number, work: (second: number) => Partial<Work>): string[] {
@@ -82,6 +83,42 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
         [],
       ));
   }
+
+  for (const phase of ['idle', 'exchange', 'apply', 'compute']) {
+    it(`a GPU call that never returns is a hang in phase ${phase}, even while peers are awaited`, () => {
+      const work = { phase, waitingFor: 'trainer-1' };
+      assert.match(watched(2 * limit, () => ({ ...work, deviceCall: 9 })).join(), /^60 s: hung.*GPU/);
+      assert.deepEqual(
+        watched(10 * limit, (second) => ({ ...work, deviceCall: 1 + second })),
+        [],
+      );
+    });
+  }
+
+  it('a compilation may take half an hour, and does not lengthen later timeouts', () => {
+    assert.match(watched(2000, () => ({ phase: 'loading', deviceCall: 1 })).join(), /^1800 s: hung/);
+    const work = (second: number) => ({ phase: second < 1700 ? 'loading' : 'apply', deviceCall: 1 });
+    assert.match(watched(2000, work).join(), /^1760 s: hung/);
+    assert.deepEqual(
+      watched(10_000, () => ({ phase: 'loading' })),
+      [],
+    );
+  });
+
+  it('a GPU whose calls are slow gets a longer timeout', () => {
+    const work = (second: number) => ({ phase: 'apply', deviceCall: second < 30 ? 1 : 3 });
+    assert.match(watched(400, work).join(), /^330 s: hung/);
+  });
+
+  it('a trainer that waits for a decoder or a volume is not blamed for the stall', () => {
+    const kinds = [true, false].flatMap((awaitsInput) => {
+      const liveness = createLiveness();
+      for (const now of [0, 1000 * limit])
+        liveness.observe('a', now, { phase: 'compute', ticks: 1, waitingFor: '', awaitsInput });
+      return liveness.check(1000 * limit, 0).map((loss) => lossEvent(loss).kind);
+    });
+    assert.deepEqual(kinds, ['lost', 'failure']);
+  });
 
   it('the timeout is paused while the trainer waits for a peer, and restarts afterwards', () => {
     assert.deepEqual(

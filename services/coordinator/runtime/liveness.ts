@@ -1,15 +1,15 @@
 // Failure detector for trainers, in memory and based on monotonic time. If the coordinator itself stalls, the deadlines
 // are extended by that time. A trainer that waits for another one or for data never counts as hung.
 
+import { hangTimeout } from '../core/failures/policy.ts';
+import type { CoreEvent } from '../core/state/events.ts';
+
 /** Time for a trainer to reconnect after its session closes. */
 export const reconnectMilliseconds = 1000;
 /** Time for known trainers to reconnect to a new coordinator. */
 export const returnMilliseconds = 10_000;
 /** Heartbeat timeout. Any message resets it, and trainers send a heartbeat every second. */
 export const silenceMilliseconds = 5000;
-/** A trainer is hung if its tick counter stalls for this long and for ten times its slowest tick. */
-export const hungMilliseconds = 60_000;
-const hungSlowestTicks = 10;
 
 /**
  * Phases in which a trainer ticks once per micro-batch or block. No tick is expected in loading, exchange, apply or
@@ -24,6 +24,16 @@ export interface Work {
   readonly ticks: number;
   /** The trainers or the data source that this trainer waits for, or empty. */
   readonly waitingFor: string;
+  /** Identifies the GPU call in progress, if any. */
+  readonly deviceCall?: number | undefined;
+  readonly awaitsInput?: boolean | undefined;
+}
+
+export interface Loss {
+  readonly incarnation: string;
+  readonly reason: string;
+  /** A hung trainer's process is ended. Any other lost trainer may join again. */
+  readonly isHung: boolean;
 }
 
 export interface Liveness {
@@ -34,7 +44,7 @@ export interface Liveness {
   expect(incarnation: string, now: number): void;
   forget(incarnation: string): void;
   /** Trainers that are lost, with the reason. `late`: milliseconds by which this check itself came too late. */
-  check(now: number, late: number): readonly { readonly incarnation: string; readonly reason: string }[];
+  check(now: number, late: number): readonly Loss[];
 }
 
 interface Activity {
@@ -46,6 +56,8 @@ interface Activity {
   /** When the trainer last ticked in its current phase. */
   tickedAt: number | null;
   slowestTickMilliseconds: number;
+  /** When the current GPU call was first reported. */
+  calledAt: number;
 }
 
 export function createLiveness(): Liveness {
@@ -69,26 +81,45 @@ export function createLiveness(): Liveness {
       activities.delete(incarnation);
     },
     check(now, late) {
-      const lost: { incarnation: string; reason: string }[] = [];
+      const lost: Loss[] = [];
       for (const [incarnation, activity] of activities) {
         if (late > 0) extendDeadlines(activity, late);
-        const reason = reasonOf(activity, now);
-        if (reason === null) continue;
+        const loss = lossOf(activity, now);
+        if (loss === null) continue;
         activities.delete(incarnation);
-        lost.push({ incarnation, reason });
+        lost.push({ incarnation, ...loss });
       }
       return lost;
     },
   };
 }
 
+export function lossEvent({ incarnation: from, reason, isHung }: Loss, isReplaced = false): CoreEvent {
+  if (!isHung) return { kind: 'lost', from, reason };
+  return {
+    kind: 'failure',
+    from,
+    failure: { code: 'TrainerHung', message: reason, stage: 0, step: 0, tensor: '' },
+    isReplaced,
+  };
+}
+
 function newActivity(now: number): Activity {
-  return { seenAt: now, closedAt: null, work: null, movedAt: now, tickedAt: null, slowestTickMilliseconds: 0 };
+  return {
+    seenAt: now,
+    closedAt: null,
+    work: null,
+    movedAt: now,
+    tickedAt: null,
+    slowestTickMilliseconds: 0,
+    calledAt: now,
+  };
 }
 
 function extendDeadlines(activity: Activity, late: number): void {
   activity.seenAt += late;
   activity.movedAt += late;
+  activity.calledAt += late;
   if (activity.tickedAt !== null) activity.tickedAt += late;
   if (activity.closedAt !== null) activity.closedAt += late;
 }
@@ -97,6 +128,10 @@ function noteWork(activity: Activity, work: Work, now: number): void {
   const before = activity.work;
   activity.work = work;
   noteTicks(activity, { before, work, now });
+  if (before?.deviceCall !== work.deviceCall || before?.phase !== work.phase) {
+    if (before?.deviceCall && before.phase !== 'loading') noteTick(activity, now - activity.calledAt);
+    activity.calledAt = now;
+  }
   const samePhase = before !== null && before.phase === work.phase && isExpectedToTick(before);
   if (samePhase && isExpectedToTick(work) && before.ticks === work.ticks) return;
   if (samePhase && before.ticks !== work.ticks) noteTick(activity, now - activity.movedAt);
@@ -124,15 +159,33 @@ function isExpectedToTick({ phase, waitingFor }: Work): boolean {
   return waitingFor === '' && tickingPhases.includes(phase);
 }
 
-function reasonOf(activity: Activity, now: number): string | null {
-  const { seenAt, closedAt, work, movedAt, slowestTickMilliseconds } = activity;
+function lossOf(activity: Activity, now: number): Omit<Loss, 'incarnation'> | null {
+  const { seenAt, closedAt, work } = activity;
   if (closedAt !== null && now - closedAt >= reconnectMilliseconds) {
-    return `its session closed and it did not reconnect within ${reconnectMilliseconds / 1000} s`;
+    return {
+      reason: `its session closed and it did not reconnect within ${reconnectMilliseconds / 1000} s`,
+      isHung: false,
+    };
   }
-  if (now - seenAt >= silenceMilliseconds) return `no heartbeat for ${silenceMilliseconds / 1000} s`;
-  const stallTimeout = Math.max(hungMilliseconds, hungSlowestTicks * slowestTickMilliseconds);
-  if (work && isExpectedToTick(work) && now - movedAt >= stallTimeout) {
-    return `hung in ${work.phase}: no progress for ${Math.round((now - movedAt) / 1000)} s`;
-  }
-  return null;
+  if (now - seenAt >= silenceMilliseconds)
+    return { reason: `no heartbeat for ${silenceMilliseconds / 1000} s`, isHung: false };
+  return work && stallOf(activity, work, now);
+}
+
+function stallOf(
+  { movedAt, calledAt, slowestTickMilliseconds }: Activity,
+  work: Work,
+  now: number,
+): Omit<Loss, 'incarnation'> | null {
+  const { phase, deviceCall, awaitsInput } = work;
+  const seconds = phase === 'loading' ? hangTimeout.loadingSeconds : hangTimeout.seconds;
+  const timeout = Math.max(1000 * seconds, hangTimeout.slowestTimes * slowestTickMilliseconds);
+  const since = (time: number): string => `${Math.round((now - time) / 1000)} s`;
+  // A GPU call waits for neither peers nor data, so it has a limit in every phase.
+  if (deviceCall && now - calledAt >= timeout)
+    return { reason: `hung in ${phase}: the GPU has not responded for ${since(calledAt)}`, isHung: true };
+  if (!isExpectedToTick(work) || now - movedAt < timeout) return null;
+  // A stalled volume or decoder may recover, so the others only take over the trainer's work.
+  if (awaitsInput) return { reason: `stalled in ${phase}: no data for ${since(movedAt)}`, isHung: false };
+  return { reason: `hung in ${phase}: no progress for ${since(movedAt)}`, isHung: true };
 }

@@ -16,13 +16,15 @@ export interface CommsFacts {
 }
 
 export function heartbeat(board: ProgressBoard, { waitingFor, bucketProblem, revision, resourceSeconds }: CommsFacts) {
-  const accuracy = board.get('accuracy');
+  const [accuracy, deviceCall] = [board.get('accuracy'), board.get('deviceCall')];
   return {
     generation: board.get('generation'),
     step: board.get('step'),
     phase: board.phase(),
     ticks: board.get('ticks'),
     waitingFor,
+    ...(deviceCall > 0 && { deviceCall }),
+    ...(board.isWaiting() && { awaitsInput: true }),
     bucketProblem: bucketProblem ?? '',
     metrics: { loss: board.get('loss'), ...(!Number.isNaN(accuracy) && { accuracy }) },
     learningRate: board.get('learningRate'),

@@ -62,14 +62,16 @@ const metricFields = [
   'featureWaitSeconds',
   // Cumulative FLOPs of the GPU's matmuls and convolutions.
   'flops',
+  // Changes whenever a call to the GPU starts or ends, and is 0 while none is in progress.
+  'deviceCall',
 ] as const;
 export type BoardField = (typeof metricFields)[number];
 
 /**
- * All fields of the board: the metrics, the current phase, its start time, whether the engine is compiling, and the
+ * All fields of the board: the metrics, the current phase, its start time, whether the thread compiles or waits, and the
  * milliseconds previously spent in each phase. The activity clock and the use clock follow them.
  */
-const fields = [...metricFields, 'phase', 'since', 'compiling', ...phases] as const;
+const fields = [...metricFields, 'phase', 'since', 'compiling', 'waits', ...phases] as const;
 
 export interface ProgressBoard {
   enter(phase: Phase, total?: number): void;
@@ -88,6 +90,11 @@ export interface ProgressBoard {
   /** While set, phase() is `loading`, in which the coordinator expects no ticks. Compilation can take minutes. */
   setCompiling(isCompiling: boolean): void;
   addFlops(flops: number): void;
+  /** Bracket a call to the GPU. Calls may overlap. */
+  beginDeviceCall(): void;
+  endDeviceCall(): void;
+  /** Whether the compute thread is in waitFor(). */
+  isWaiting(): boolean;
   set(values: Partial<Record<BoardField, number>>): void;
   get(field: BoardField): number;
   phase(): Phase;
@@ -103,28 +110,38 @@ export function newBoardBuffer(): SharedArrayBuffer {
   );
 }
 
-export function progressBoard(buffer: SharedArrayBuffer): ProgressBoard {
+/** `time` returns positive, monotonic milliseconds. */
+export function progressBoard(buffer: SharedArrayBuffer, time = sharedNow): ProgressBoard {
   const values = new Float64Array(buffer);
   const at = (field: (typeof fields)[number]): number => fields.indexOf(field);
   const [phaseAt, sinceAt, ticksAt, doneAt, totalAt] = [at('phase'), at('since'), at('ticks'), at('done'), at('total')];
-  const [featureWaitAt, preparedAt] = [at('featureWaitSeconds'), at('prepared')];
+  const [featureWaitAt, preparedAt, waitsAt] = [at('featureWaitSeconds'), at('prepared'), at('waits')];
   const value = (index: number): number => values[index] ?? 0;
   const current = (): Phase => phases[value(phaseAt)] ?? 'loading';
   /** Milliseconds since the present phase was entered. */
   const running = (now: number): number => (value(sinceAt) === 0 ? 0 : now - value(sinceAt));
-  const clock = sharedClock(activities, values.subarray(fields.length));
-  const useClock = sharedClock(uses, values.subarray(fields.length + clockLength(activities)));
+  const clock = sharedClock(activities, values.subarray(fields.length), time);
+  const useClock = sharedClock(uses, values.subarray(fields.length + clockLength(activities)), time);
   const phase = (): Phase => (value(at('compiling')) ? 'loading' : current());
   const waits: Use[] = [];
   const updateUse = (): void => useClock.enter(waits.at(-1) ?? useOf[phase()]);
   let interrupted: Activity = 'startup';
+  const deviceCalls = { at: at('deviceCall'), open: 0, changes: 0 };
+  const addDeviceCalls = (count: number): void => {
+    deviceCalls.open += count;
+    deviceCalls.changes += 1;
+    values[deviceCalls.at] = deviceCalls.open > 0 ? deviceCalls.changes : 0;
+  };
   return {
+    beginDeviceCall: () => addDeviceCalls(1),
+    endDeviceCall: () => addDeviceCalls(-1),
+    isWaiting: () => value(waitsAt) > 0,
     spendOn: clock.enter,
     activitySeconds: clock.seconds,
     useSeconds: useClock.seconds,
     enter(next, total = 0) {
       clock.enter(activityOf[next] ?? clock.current());
-      const now = sharedNow();
+      const now = time();
       const before = at(current());
       values[before] = value(before) + running(now);
       values[sinceAt] = now;
@@ -139,16 +156,18 @@ export function progressBoard(buffer: SharedArrayBuffer): ProgressBoard {
       if (current() === 'features') values[preparedAt] = value(preparedAt) + samples;
     },
     async waitFor(awaited, work) {
-      const started = sharedNow();
+      const started = time();
       waits.push(awaited);
+      values[waitsAt] = value(waitsAt) + 1;
       updateUse();
       try {
         return await work;
       } finally {
         waits.splice(waits.indexOf(awaited), 1);
+        values[waitsAt] = value(waitsAt) - 1;
         updateUse();
         if (awaited === 'samples' && current() === 'features')
-          values[featureWaitAt] = value(featureWaitAt) + (sharedNow() - started) / 1000;
+          values[featureWaitAt] = value(featureWaitAt) + (time() - started) / 1000;
       }
     },
     recomputing(work) {
@@ -175,8 +194,8 @@ export function progressBoard(buffer: SharedArrayBuffer): ProgressBoard {
     },
     get: (field) => value(at(field)),
     phase,
-    phaseSeconds: () => running(sharedNow()) / 1000,
-    seconds: (one) => (value(at(one)) + (one === current() ? running(sharedNow()) : 0)) / 1000,
+    phaseSeconds: () => running(time()) / 1000,
+    seconds: (one) => (value(at(one)) + (one === current() ? running(time()) : 0)) / 1000,
   };
 }
 
@@ -186,7 +205,7 @@ function clockLength(names: readonly string[]): number {
 }
 
 /** Divides time among names. It starts with the first one. */
-function sharedClock<Name extends string>(names: readonly Name[], values: Float64Array) {
+function sharedClock<Name extends string>(names: readonly Name[], values: Float64Array, time: () => number) {
   const [currentAt, sinceAt] = [names.length, names.length + 1];
   const current = (): Name => names[values[currentAt] ?? 0] as Name;
   const milliseconds = (name: Name, now: number): number =>
@@ -194,7 +213,7 @@ function sharedClock<Name extends string>(names: readonly Name[], values: Float6
   return {
     current,
     enter(name: Name): void {
-      const now = sharedNow();
+      const now = time();
       const spent = milliseconds(current(), now);
       // In this order, the reader may miss the running time for a moment, but never counts it twice.
       values[sinceAt] = now;
@@ -202,7 +221,7 @@ function sharedClock<Name extends string>(names: readonly Name[], values: Float6
       values[currentAt] = names.indexOf(name);
     },
     seconds: () =>
-      Object.fromEntries(names.map((name) => [name, milliseconds(name, sharedNow()) / 1000])) as Record<Name, number>,
+      Object.fromEntries(names.map((name) => [name, milliseconds(name, time()) / 1000])) as Record<Name, number>,
   };
 }
 

@@ -19,6 +19,7 @@ import { startCollectiveServer } from '../collective/server.ts';
 import { type DownloadSettings, type SampleDownloads, sampleDownloads } from '../data/sample-downloads.ts';
 import { bucketMetrics, resourceMetrics, trainerMetrics } from '../metrics.ts';
 import { openGpuMonitor } from '../nvml.ts';
+import { killProcess } from '../program/kill-process.ts';
 import { type BlobExchange, openBlobExchange } from './blobs/blob-exchange.ts';
 import { bucketClient } from './bucket-client.ts';
 import { blobObserver, collectiveOptions, exchangeOptions } from './component-options.ts';
@@ -115,7 +116,7 @@ const session = createSession(
       post({ kind: 'syncPoint', syncPoint });
     },
     chunks: (chunks) => post({ kind: 'chunks', chunks }),
-    fatal: fail,
+    fatal: (error) => (error.code === 'TrainerHung' ? killProcess(error) : fail(error)),
   },
 );
 const stream = keepSessionOpen(connectSession(options.coordinator, options), session, {

@@ -68,7 +68,10 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const { compile, engine: kind, gpus } = context.job.trainers;
   const compiles = compile && hasDevice({ kind, gpus });
   const choice = compiles ? await agreeOnCompileMode({ ...options, ...loader, link, welcome, context }) : null;
+  // A faulty GPU can already block the driver's initialization.
+  if (gpus > 0) link.board.beginDeviceCall();
   const loaded = { ...loader, ...(await openJobEngine(context, choice?.mode)) };
+  if (gpus > 0) link.board.endDeviceCall();
   const { engine, model } = loaded;
   const loadBlock = unchecked.forChecks(loaded.loadBlock, blockSizeOf(context.graph) * loaded.reader.rowBytes);
   const { engineClass } = engine;

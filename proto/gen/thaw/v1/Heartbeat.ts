@@ -23,7 +23,11 @@ export interface Heartbeat {
   'activitySeconds'?: ({[key: string]: number | string});
   'bucketProblem'?: (string);
   'usage'?: (_thaw_v1_TrainerUsage | null);
+  'deviceCall'?: (number | string | Long);
+  'awaitsInput'?: (boolean);
   '_usage'?: "usage";
+  '_deviceCall'?: "deviceCall";
+  '_awaitsInput'?: "awaitsInput";
 }
 
 export interface Heartbeat__Output {
@@ -46,5 +50,9 @@ export interface Heartbeat__Output {
   'activitySeconds': ({[key: string]: number});
   'bucketProblem': (string);
   'usage'?: (_thaw_v1_TrainerUsage__Output | null);
+  'deviceCall'?: (number);
+  'awaitsInput'?: (boolean);
   '_usage'?: "usage";
+  '_deviceCall'?: "deviceCall";
+  '_awaitsInput'?: "awaitsInput";
 }

@@ -3,21 +3,21 @@
 // does not compute bitwise identical results.
 
 import { canonicalJson } from '@thaw/common/data/digest.ts';
-import { disconnectedCodes, type ErrorCode, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
+import { type ErrorCode, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { Failure__Output } from '@thaw/proto/gen/thaw/v1/Failure.ts';
 import type { Hello__Output } from '@thaw/proto/gen/thaw/v1/Hello.ts';
 import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import type { JobFailure } from '@thaw/results/phase.ts';
+import { withFault } from '../failures/node-faults.ts';
+import { judgeError } from '../failures/policy.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
-import type { JobEngine, Member } from '../state/member.ts';
+import type { JobEngine, Member, NodeFault } from '../state/member.ts';
 import { isDone, type JobState } from '../state/state.ts';
-import { isTraining } from './choose-members.ts';
 import { revisionsToSend } from './directive.ts';
 import { fail } from './failing.ts';
-import { isFatalFault, nodeFaultOf, withFault } from './node-faults.ts';
 
 export function onHello(state: JobState, now: number, hello: Hello__Output): Decision {
   const { incarnation, name, pid, isGuest, node } = hello;
@@ -32,8 +32,8 @@ export function onHello(state: JobState, now: number, hello: Hello__Output): Dec
     };
   }
   // A trainer that has reported a fault may reconnect before its process ends.
-  if (state.faults?.some((fault) => fault.incarnation === incarnation))
-    return { state, effects: [{ kind: 'disconnect', to: incarnation }] };
+  const fault = state.faults?.find((one) => one.incarnation === incarnation);
+  if (fault) return { state, effects: [dismissal(fault)] };
   const refusal = refusalOf(state, hello);
   if (refusal) return refuse(state, now, { incarnation, name, ...refusal });
   const namesake = state.members.find((other) => other.name === name);
@@ -153,10 +153,7 @@ export function onGoodbye(state: JobState, now: number, from: string, reason: st
   return noEffects(record(withoutMember(state, member), now, { kind: 'trainerLeft', trainer, pid, reason }));
 }
 
-/**
- * Handles a trainer's own error. The trainer is removed if it only lost a connection, if its node is at fault, or if the
- * job trains without it. Any other error fails the job.
- */
+/** Applies the failure policy to an error that a trainer has reported, or to its hang. */
 export function onFailure(
   state: JobState,
   now: number,
@@ -165,14 +162,17 @@ export function onFailure(
   const member = memberOf(state, from);
   if (!member || isDone(state)) return noEffects(state);
   const code = errorCodeOf(failure.code);
-  const fault = nodeFaultOf(state, member, code, failure.message);
-  const isAwaited = state.generation === null || (isReplaced && fault !== null && !member.isGuest);
-  const isNeeded = state.directive === null ? isAwaited : isTraining(state, member);
-  const isFatal = fault ? isFatalFault(state, fault, isReplaced) : !disconnectedCodes.includes(code);
-  if (isNeeded && isFatal) return fail(state, now, failureOf(member, failure));
+  const { isFatal, fault } = judgeError(state, member, { code, message: failure.message, isReplaced });
+  if (isFatal) return fail(state, now, failureOf(member, failure));
   const location = fault?.node && isReplaced ? ` on node ${fault.node}` : '';
   const reason = `${failure.code}${location}: ${failure.message}`;
-  return removeLostMember(fault ? withFault(state, fault) : state, now, member, reason);
+  const removed = removeLostMember(state, now, member, reason);
+  return fault ? { state: withFault(removed.state, fault), effects: [dismissal(fault)] } : removed;
+}
+
+/** A trainer exits after its own error, but has to be told that it is hung. */
+function dismissal({ incarnation: to, code, message }: NodeFault): Effect {
+  return code === 'TrainerHung' ? { kind: 'refuse', to, code, message } : { kind: 'disconnect', to };
 }
 
 function removeLostMember(state: JobState, now: number, member: Member, reason: string): Decision {

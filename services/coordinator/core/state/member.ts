@@ -51,6 +51,6 @@ export interface NodeFault {
   readonly message: string;
   /** The same for faults between which the job has not advanced. */
   readonly position: string;
-  /** The node's trainers at its first fault in this position. Any other trainer there is a replacement. */
-  readonly neighbors: readonly string[];
+  /** The node's trainers that have had this error in this position. Absent in states of 0.5.0. */
+  readonly failedTrainers?: readonly string[];
 }

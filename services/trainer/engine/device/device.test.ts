@@ -41,3 +41,21 @@ test('a trainer reports the "loading" phase while it compiles a GPU kernel, but 
   disposeAll([...kernel.run(zeros(2)), ...kernel.run(zeros(2)), kernel]);
   assert.deepEqual([phases, board.get('done'), board.get('total')], [['loading', 'compute'], 4, 9]);
 });
+
+test('the progress board shows a download until it ends, also while other calls overlap it', {
+  skip,
+}, async (context) => {
+  const [device, board] = [await aDevice(), progressBoard(newBoardBuffer())];
+  const tensor = device.upload(zeros(2));
+  device.observer = board;
+  context.after(() => {
+    device.observer = null;
+    tensor.dispose();
+  });
+  const download = device.readInBackground(tensor, () => []);
+  const first = board.get('deviceCall');
+  device.read(tensor, () => undefined);
+  assert.ok(first > 0 && board.get('deviceCall') > first);
+  await download;
+  assert.equal(board.get('deviceCall'), 0);
+});

@@ -57,6 +57,9 @@ export interface DeviceObserver {
   setCompiling(isCompiling: boolean): void;
   /** Called for every run of a function. */
   addFlops(flops: number): void;
+  /** Called around every call that a faulty GPU could block. */
+  beginDeviceCall(): void;
+  endDeviceCall(): void;
 }
 
 export class Device {
@@ -71,10 +74,10 @@ export class Device {
 
   constructor(library: Library, type: 'CPU' | 'GPU', memory: Device['memory']) {
     this.library = library;
-    this.memory = memory;
+    this.memory = () => this.#observed(memory);
     this.#name = `/job:localhost/replica:0/task:0/device:${type}:0`;
     this.#context = this.#checked((status) => library.TFE_NewContext(library.TFE_NewContextOptions(), status));
-    this.caches = new DeviceCaches(memory);
+    this.caches = new DeviceCaches(this.memory);
   }
 
   upload(constant: Constant): DeviceTensor {
@@ -127,8 +130,9 @@ export class Device {
     { handle, dtype }: DeviceTensor,
     copiesOf: (values: ElementValues) => readonly Copy[],
   ): Promise<void> {
-    const { library } = this;
-    const pointer = await library.resolveInBackground(handle);
+    const { library, observer } = this;
+    observer?.beginDeviceCall();
+    const pointer = await library.resolveInBackground(handle).finally(() => observer?.endDeviceCall());
     try {
       const copies = copiesOf(openTensor(library, pointer, dtype).values);
       await library.copyInBackground(copies);
@@ -249,9 +253,18 @@ export class Device {
     const { library } = this;
     // Some functions of the eager API leave an earlier error in the status when they succeed.
     library.TF_SetStatus(library.status, 0, '');
-    const result = call(library.status);
+    const result = this.#observed(() => call(library.status));
     requireSuccess(library);
     return result;
+  }
+
+  #observed<T>(call: () => T): T {
+    this.observer?.beginDeviceCall();
+    try {
+      return call();
+    } finally {
+      this.observer?.endDeviceCall();
+    }
   }
 }
 

@@ -1,0 +1,17 @@
+// Ends a hung trainer from its comms thread. process.exit(), signal handlers and process.stderr all need the main thread.
+
+import { writeSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { exitStatus } from './exit-status.ts';
+
+export function killProcess({ code, message }: ThawError): void {
+  try {
+    writeSync(2, `error [${code}] ${message}\n`);
+  } finally {
+    process.kill(process.pid, 'SIGKILL');
+    // PID 1 of a container ignores its own SIGKILL.
+    const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
+    koffi.load(null).func('void _exit(int)')(exitStatus.failed);
+  }
+}
