@@ -6,7 +6,16 @@ import { annotations, type PodRole } from '@thaw/cluster/names.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { idleText, slowExchangeText } from '@thaw/results/advice-text.ts';
 import { bucketWaitReason } from '@thaw/results/describe-phase.ts';
-import { activeTrainers, type Facts, isKnownToRun, isRecent, type Problem, podsOf, recentlyLostPod } from './facts.ts';
+import {
+  activeTrainers,
+  type Facts,
+  hasOtherEngine,
+  isKnownToRun,
+  isRecent,
+  type Problem,
+  podsOf,
+  recentlyLostPod,
+} from './facts.ts';
 import { hasNodeFault, nodeFaultProblem } from './faulty-nodes.ts';
 import type { Outcome } from './outcome.ts';
 import { checkpointSecondsMax } from './overdue.ts';
@@ -190,12 +199,24 @@ function replaced(facts: Facts): Problem | null {
 function problemOf(facts: Facts, role: PodRole): Problem | null {
   const refusal = facts.deployments.get(role)?.refusal ?? null;
   if (refusal) return refusal;
+  const mismatch = role === 'trainer' && engineMismatch(facts);
+  if (mismatch) return mismatch;
   const living = podsOf(facts, role).find(
     ({ isReady, isRunning, problem }) =>
       !isReady && problem !== null && (!isRunning || problem.reason === ('NotUploaded' satisfies ErrorCode)),
   );
   const pod = living ?? recentlyLostPod(facts, role);
   return pod?.problem ? { ...pod.problem, message: `${pod.name}: ${pod.problem.message}` } : null;
+}
+
+/** A refused trainer restarts and is refused again, so its problem is also reported while it runs. */
+function engineMismatch(facts: Facts): Problem | null {
+  const { problem } = podsOf(facts, 'trainer').find(hasOtherEngine) ?? {};
+  if (!problem) return null;
+  const { name, namespace } = facts.job.metadata;
+  const command = `kubectl annotate -n ${namespace} ftj/${name} ${annotations.allowEngineChange}=true`;
+  const remedy = `The job waits for matching nodes. To continue on the new engine, run \`${command}\`, then suspend and resume the job`;
+  return { ...problem, message: `${problem.message}. ${remedy}` };
 }
 
 export function falseCondition(reason: string, message: string): ConditionState {

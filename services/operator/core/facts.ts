@@ -66,9 +66,7 @@ export interface PodFacts {
   readonly problem: Problem | null;
 }
 
-export interface GonePod {
-  readonly name: string;
-  readonly role: PodRole;
+export interface GonePod extends Pick<PodFacts, 'name' | 'role' | 'node' | 'replicaSet'> {
   /** When the pod ended, in Unix milliseconds. */
   readonly at: number;
   readonly exitedSoonAfterStart: boolean;
@@ -181,6 +179,10 @@ export function activeTrainers(facts: Facts): number {
   const { reported, isReachable } = facts.coordinator;
   const pods = podsOf(facts, 'trainer').filter(({ isReady }) => isReady);
   return isReachable ? Math.min(reported?.trainersReady ?? 0, pods.length) : 0;
+}
+
+export function hasOtherEngine({ isReady, problem }: PodFacts): boolean {
+  return !isReady && problem?.reason === 'EngineClassMismatch';
 }
 
 /** How long a terminated pod is still reported. */

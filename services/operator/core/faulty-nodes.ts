@@ -4,25 +4,35 @@
 import { annotations } from '@thaw/cluster/names.ts';
 import type { TrainerFault__Output } from '@thaw/proto/gen/thaw/v1/TrainerFault.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
-import { type Facts, type FaultyNodes, type PodFacts, type Problem, podsOf } from './facts.ts';
+import { type Facts, type FaultyNodes, isRecent, type PodFacts, type Problem, podsOf } from './facts.ts';
 
 export interface Relocation {
   readonly nodes: FaultyNodes;
   /** The pods to delete once their ReplicaSet avoids exactly `nodes.avoided`. */
-  readonly pods: readonly PodFacts[];
+  readonly pods: readonly Pick<PodFacts, 'name' | 'node' | 'replicaSet'>[];
 }
 
 /** How long a pod waits for another node. While the job trains on other nodes, an autoscaler gets time to add one. */
 const waitSeconds = { whileTraining: 300, otherwise: 15 } as const;
 const rememberedNodesMax = 32;
+/** Crashes on this many nodes, while no trainer works, are not caused by the nodes. */
+const suspectedNodesMax = 4;
+/** A crashed container restarts in place this often, which keeps its cache. */
+const restartsInPlaceMax = 2;
+/** A node can reject thousands of pods. One reconciliation deletes this many. */
+const rejectedPodsMax = 20;
+const startErrors: readonly string[] = ['StartError', 'RunContainerError', 'CreateContainerError'];
 
 export function relocationOf(facts: Facts): Relocation | null {
   const { avoided, retried } = faultyNodesOf(facts);
   const trainers = podsOf(facts, 'trainer');
-  // A pod that the job depends on stays on a retried node, where its restarts count toward the limit.
-  const faulty = trainers.filter(
-    (pod) => hasNodeFault(facts, pod) && (!retried.includes(pod.node ?? '') || trainsWithout(facts, retried)),
-  );
+  const suspectsNodes = avoided.length + retried.length < suspectedNodesMax || trainsWithout(facts, []);
+  const failing = trainers.filter((pod) => hasNodeFault(facts, pod) || (suspectsNodes && hasUnreportedFault(pod)));
+  const faulty = [
+    // A pod that the job depends on stays on a retried node, where its restarts count toward the limit.
+    ...failing.filter(({ node = '' }) => !retried.includes(node) || trainsWithout(facts, retried)),
+    ...rejectedPods(facts),
+  ];
   if (faulty.length > 0) {
     const added = faulty.flatMap(({ node }) => node ?? []);
     const nodes = { avoided: joined(avoided, added), retried: retried.filter((node) => !added.includes(node)) };
@@ -32,6 +42,22 @@ export function relocationOf(facts: Facts): Relocation | null {
   const waiting = trainers.filter(({ awaitsOtherNodeSince }) => awaitsOtherNodeSince !== undefined);
   if (!waiting.some(({ awaitsOtherNodeSince = 0 }) => facts.now - awaitsOtherNodeSince >= 1000 * seconds)) return null;
   return { nodes: { avoided: [], retried: joined(retried, avoided) }, pods: waiting };
+}
+
+/** Whether a pod has a fault that no trainer can report, such as an abort inside TensorFlow or a missing GPU. */
+export function hasUnreportedFault({ problem, isRunning, restarts, exitedSoonAfterStart }: PodFacts): boolean {
+  const { reason = '' } = problem ?? {};
+  const keepsCrashing = reason === 'ContainerFailed' && restarts >= restartsInPlaceMax && exitedSoonAfterStart;
+  return reason === 'DeviceUnhealthy' || (!isRunning && (keepsCrashing || startErrors.includes(reason)));
+}
+
+/** A kubelet that has lost a GPU rejects every GPU pod, and the ReplicaSet replaces them without backoff. */
+function rejectedPods(facts: Facts): Relocation['pods'] {
+  return facts.gone
+    .filter(
+      (pod) => pod.role === 'trainer' && pod.problem.reason === 'UnexpectedAdmissionError' && isRecent(facts, pod),
+    )
+    .slice(0, rejectedPodsMax);
 }
 
 /** The coordinator lists one fault per node, so the node's other trainers are recognized by their error. */
@@ -47,8 +73,11 @@ export function nodeFaultProblem(facts: Facts): Problem | null {
   const { avoided } = faultyNodesOf(facts);
   const failing = facts.pods.filter((pod) => hasNodeFault(facts, pod)).map(({ node }) => node);
   const fault = faultsOf(facts).findLast(({ node }) => avoided.includes(node) || failing.includes(node));
-  if (!fault) return null;
   const effect = avoided.length > 0 ? `; new trainers avoid ${avoided.join(', ')}` : '';
+  if (!fault)
+    return effect
+      ? { reason: 'NodeFaulty', message: `a trainer kept crashing, could not start or lost its GPU${effect}` }
+      : null;
   return { reason: fault.code, message: `${fault.trainer} failed on node ${fault.node}: ${fault.message}${effect}` };
 }
 

@@ -5,7 +5,7 @@
 import { labels, type PodRole } from '@thaw/cluster/names.ts';
 import type { Pod } from '../objects/kubernetes.ts';
 import type { GonePod, PodFacts, Problem } from './facts.ts';
-import { exitedSoonAfterStart, millisecondsOf, podFacts } from './pod-facts.ts';
+import { exitedSoonAfterStart, millisecondsOf, placementOf, podFacts } from './pod-facts.ts';
 
 /** Time after the grace period at which a pod counts as lost. A merely busy node reports the termination sooner. */
 const overdueMilliseconds = 30_000;
@@ -45,6 +45,7 @@ function gonePod(pod: Pod, now: number): GonePod {
   return {
     name: metadata.name,
     role: (metadata.labels?.[labels.role] ?? 'trainer') as PodRole,
+    ...placementOf(pod),
     // A lost pod gets the current time, so it is reported for as long as it is listed.
     at: isEnded ? endOf(pod) : now,
     exitedSoonAfterStart: isEnded && exitedSoonAfterStart(status?.startTime, new Date(endOf(pod)).toISOString()),

@@ -16,8 +16,8 @@ export interface Outcome {
 
 /** Consecutive restarts of a trainer pod after which the job fails if no trainer is active, as in `thaw run`. */
 const restartsMax = 6;
-/** Error codes of trainers that exit because another process is temporarily unreachable. */
-const transientCodes: readonly string[] = ['BrokerLost', 'CoordinatorLost'];
+/** Error codes of trainers that wait for another process, or for the user to accept their engine. */
+const transientCodes: readonly string[] = ['BrokerLost', 'CoordinatorLost', 'EngineClassMismatch'];
 
 export function outcomeOf(facts: Facts): Outcome | null {
   return (

@@ -51,6 +51,7 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
     problem:
       evicted(pod) ??
       unscheduled(pod) ??
+      unhealthyDevice(container) ??
       waiting(container) ??
       unmounted(pod, now) ??
       ended(pod, container?.state) ??
@@ -59,7 +60,7 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
   };
 }
 
-function placementOf(pod: Pod): Pick<PodFacts, 'node' | 'replicaSet' | 'awaitsOtherNodeSince'> {
+export function placementOf(pod: Pod): Pick<PodFacts, 'node' | 'replicaSet' | 'awaitsOtherNodeSince'> {
   const { metadata, spec, status } = pod;
   const owner = metadata.ownerReferences?.find(({ kind }) => kind === 'ReplicaSet');
   const since = status?.conditions?.find(({ reason }) => reason === 'Unschedulable')?.lastTransitionTime;
@@ -169,6 +170,15 @@ function unmounted({ metadata, status }: Pod, now: number): Problem | null {
   return { reason: 'WaitingForVolume', message };
 }
 
+function unhealthyDevice(container: ContainerStatus | undefined): Problem | null {
+  for (const { name, resources } of container?.allocatedResourcesStatus ?? []) {
+    const device = resources?.find(({ health }) => health === 'Unhealthy');
+    if (device)
+      return { reason: 'DeviceUnhealthy', message: `the node reports ${name} ${device.resourceID} as unhealthy` };
+  }
+  return null;
+}
+
 /** Waiting reasons that are less informative than the container's last termination. */
 const uninformative = ['CrashLoopBackOff', 'ContainerCreating', 'PodInitializing'];
 
@@ -185,6 +195,7 @@ function ended(pod: Pod, state: ContainerState | undefined): Problem | null {
   const error = thawError(message);
   if (error) return error;
   if (reason === 'OOMKilled') return { reason: 'OutOfMemory', message: outOfMemory(pod) };
+  if (reason === 'StartError') return { reason, message: shortened(message || 'the container cannot start') };
   const lines = message.trim().split('\n').flatMap(logText).slice(-lastLinesShown).join(' / ');
   return { reason: 'ContainerFailed', message: shortened(`exited with code ${exitCode}: ${lines || reason}`) };
 }

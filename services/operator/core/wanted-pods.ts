@@ -2,7 +2,8 @@
 // released and their state is saved before their pods are removed.
 
 import { annotations, type PodRole } from '@thaw/cluster/names.ts';
-import { type Facts, podsOf } from './facts.ts';
+import { type Facts, hasOtherEngine, podsOf } from './facts.ts';
+import { hasUnreportedFault } from './faulty-nodes.ts';
 import type { Outcome } from './outcome.ts';
 import { isOverdue } from './overdue.ts';
 import { hasNoPods, isStopped, trainersAdmitted, trainersNeeded } from './queue.ts';
@@ -57,18 +58,21 @@ function running(facts: Facts): Wanted {
 }
 
 /**
- * Number of trainers to request from the coordinator. It waits for all of them before training, so unschedulable
- * trainers are requested later and join then.
+ * Number of trainers to request from the coordinator. It waits for all of them before training, so trainers that cannot
+ * start are requested later and join then.
  */
 function trainersAsked(facts: Facts): number {
   const replicas = trainersAdmitted(facts);
   if (facts.coordinator.reported?.state !== 'Gathering') return replicas;
   const pods = podsOf(facts, 'trainer');
-  const unscheduled = pods.filter(
-    ({ isRunning, problem }) => !isRunning && unschedulableReasons.includes(problem?.reason ?? ''),
+  const blocked = pods.filter(
+    (pod) =>
+      (!pod.isRunning && unschedulableReasons.includes(pod.problem?.reason ?? '')) ||
+      hasUnreportedFault(pod) ||
+      hasOtherEngine(pod),
   );
   const refused = facts.deployments.get('trainer')?.refusal ? Math.max(0, replicas - pods.length) : 0;
-  return Math.max(facts.job.spec.trainers.min, replicas - unscheduled.length - refused);
+  return Math.max(facts.job.spec.trainers.min, replicas - blocked.length - refused);
 }
 
 /** Pods of a suspending job. Trainers terminate first, then the coordinator, then the broker. */
