@@ -27,7 +27,7 @@ import type { BaselineCache } from './step/baseline-cache.ts';
 import { beginStage } from './step/begin-stage.ts';
 import { epochData, fillFeatures, forgetFill } from './step/epoch-data.ts';
 import { type Assignment, type Membership, ownedShards } from './step/epoch-work.ts';
-import { evaluateParts, requestedBy } from './step/evaluation.ts';
+import { beginEvaluation, type EvaluationProgress, evaluateParts, requestedBy } from './step/evaluation.ts';
 import { measureBlocks } from './step/rank-blocks.ts';
 import type { Workload } from './trainer.ts';
 
@@ -55,8 +55,10 @@ export function jobWorkload(parts: JobParts): Workload {
   const written = { bytes: 0 };
   /** For each open stage, the samples of the epoch after the one that was trained last. */
   const nextEpochs = new WeakMap<StageRuntime, Upcoming>();
+  const latest: LatestEvaluation = { revision: 0, progress: null };
   return {
     dataOf(assignment) {
+      latest.progress = null;
       const data = epochData(inStage(assignment));
       nextEpochs.set(stages.entered(), data.afterValidation);
       return data;
@@ -75,7 +77,7 @@ export function jobWorkload(parts: JobParts): Workload {
       if (searchStep === 'scores') return headScorer({ ...work, depths, pause });
       return jobExtractor(work, { chunks, refs: searchRefs(work.context), features: depths.all });
     },
-    evaluate: (work, membership) => evaluate(parts, work, membership, nextEpochs.get(stages.entered())),
+    evaluate: (work, membership) => evaluate({ ...parts, latest }, work, membership, nextEpochs.get(stages.entered())),
     rankBlocks: (membership, open) => measureBlocks({ ...parts, ...membership, owned: ownedShards(membership), open }),
     featureWork() {
       if (parts.counts.misses > 0) forgetFill(stages.entered());
@@ -84,8 +86,14 @@ export function jobWorkload(parts: JobParts): Workload {
   };
 }
 
+/** The evaluation that a directive may continue, and the revision that began it. */
+interface LatestEvaluation {
+  revision: number;
+  progress: EvaluationProgress | null;
+}
+
 async function evaluate(
-  { link, context, stages, model, baselines }: JobParts,
+  { link, context, stages, model, baselines, latest }: JobParts & { readonly latest: LatestEvaluation },
   work: Evaluate__Output,
   { generation, rank, revision }: Membership,
   nextEpoch: Upcoming | undefined,
@@ -120,11 +128,13 @@ async function evaluate(
     board: link.board,
     checkCanceled: () => yieldAndCheck(link, revision),
   };
-  const { prompts } = work;
+  const { prompts, firstRevision = revision } = work;
+  const progress = (latest.revision === firstRevision && latest.progress) || beginEvaluation(parts);
+  Object.assign(latest, { revision: firstRevision, progress });
   const settings = context.job.model.preprocessing as TextSettings;
   const promptOptions = { prompts, seed: context.job.train.seed, settings, rank, members: generation.members.length };
   const test = async () => ({
-    evaluated: await evaluateParts(parts),
+    evaluated: await evaluateParts(parts, progress),
     completions: await completePrompts(model, {
       ...promptOptions,
       board: link.board,

@@ -1,6 +1,7 @@
 // Original file: thaw/v1/session.proto
 
 import type { Tokens as _thaw_v1_Tokens, Tokens__Output as _thaw_v1_Tokens__Output } from '../../thaw/v1/Tokens.ts';
+import type { Long } from '@grpc/proto-loader';
 
 export interface Evaluate {
   'stage'?: (number);
@@ -13,7 +14,9 @@ export interface Evaluate {
   'isForThresholds'?: (boolean);
   'confidenceThreshold'?: (number | string);
   'isOfBest'?: (boolean);
+  'firstRevision'?: (number | string | Long);
   '_confidenceThreshold'?: "confidenceThreshold";
+  '_firstRevision'?: "firstRevision";
 }
 
 export interface Evaluate__Output {
@@ -27,5 +30,7 @@ export interface Evaluate__Output {
   'isForThresholds': (boolean);
   'confidenceThreshold'?: (number);
   'isOfBest': (boolean);
+  'firstRevision'?: (number);
   '_confidenceThreshold'?: "confidenceThreshold";
+  '_firstRevision'?: "firstRevision";
 }

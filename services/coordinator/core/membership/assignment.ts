@@ -50,10 +50,14 @@ function targetLoads(
 /** Gives each member `least` shards, and every further shard to the member that would finish it first. */
 export function balancedLoads(shardSeconds: readonly number[], shards: number, least = 1): number[] {
   const loads = shardSeconds.map(() => least);
-  for (let given = least * loads.length; given < shards; given++) {
-    const ends = shardSeconds.map((seconds, i) => seconds * ((loads[i] as number) + 1));
-    const first = ends.indexOf(Math.min(...ends));
-    loads[first] = (loads[first] as number) + 1;
-  }
+  for (let given = least * loads.length; given < shards; given++) addToEarliest(loads, shardSeconds);
   return loads;
+}
+
+/** Adds one unit of work to the load of the member that would finish it first, and returns that member's index. */
+export function addToEarliest(loads: number[], unitSeconds: readonly number[]): number {
+  const ends = unitSeconds.map((seconds, i) => seconds * ((loads[i] as number) + 1));
+  const first = ends.indexOf(Math.min(...ends));
+  loads[first] = (loads[first] as number) + 1;
+  return first;
 }

@@ -19,12 +19,13 @@ import { reissueWork, startTraining } from '../stages/progression.ts';
 import { unstoredBestEpoch } from '../state/best-epoch.ts';
 import { record } from '../state/event-log.ts';
 import { type Decision, type Effect, followedBy } from '../state/events.ts';
-import type { Member } from '../state/member.ts';
+import type { Generation, Member } from '../state/member.ts';
 import { isDone, isWaiting, type JobState, type Work } from '../state/state.ts';
 import { hasEnoughTrainers, stillGathering } from './gathering.ts';
 import { halt, interruptedBy } from './halting.ts';
 import { canEndStep, isRestartFaster, requestHalt } from './planned-halt.ts';
 import { reconcileCacheWarmup } from './preparation.ts';
+import { resumeEvaluation } from './resume-evaluation.ts';
 import { onMemberLostAtPause, rollBackToCheckpoint } from './suspending.ts';
 
 /** Extends a decision with the necessary membership changes. `before` is the state before the decision. */
@@ -119,7 +120,10 @@ function reassignWork(state: JobState, work: Exclude<Work, { train: unknown }>, 
   if (state.stopping?.isJudged) return onMemberLostAtPause(state, now);
   if (remainingMembers.length === 0) return rollBackToCheckpoint(state, now);
   const formed = dropPendingCheckpoints(formGeneration(state, remainingMembers, state.cursor.step + 1));
-  return reissueWork(recordGeneration(formed, now, `without ${departingNames(state)}`), work);
+  const recorded = recordGeneration(formed, now, `without ${departingNames(state)}`);
+  return work.kind === 'evaluate'
+    ? resumeEvaluation(recorded, work, state.generation as Generation)
+    : reissueWork(recorded, work);
 }
 
 /** Starts training once the trainers are ready and the stage cache lookup is done. `reason` predates the decision. */

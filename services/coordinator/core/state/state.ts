@@ -232,6 +232,8 @@ export type Work =
       readonly isOfServed?: true;
       /** Set if members that have a copy of the best epoch evaluate that copy. */
       readonly isOfBest?: true;
+      /** The revision of the directive that began the evaluation, if a member has been lost since. */
+      readonly firstRevision?: number;
     }
   | { readonly kind: 'store'; readonly member: number }
   | { readonly kind: 'rankBlocks'; readonly restoreDigest: string }

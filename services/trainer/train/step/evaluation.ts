@@ -3,13 +3,13 @@
 // views of its samples and scores their mean prediction.
 
 import type { ChunkedVideo, SetName } from '@thaw/common/data/manifest.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Label, LabelColumn } from '@thaw/common/labels/label.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
-import { newTally } from '@thaw/tasks/evaluation/totals.ts';
+import { newTally, type Tally } from '@thaw/tasks/evaluation/totals.ts';
 import { framingsOf, meanOutputs, type TestViews } from '@thaw/tasks/modalities/test-views.ts';
 import { type JackknifeTally, jackknifeTally } from '@thaw/tasks/objectives/jackknife.ts';
 import type { Accumulator, EvaluationRequest } from '@thaw/tasks/objectives/objective.ts';
@@ -52,9 +52,21 @@ export interface EvaluationOptions extends Pick<EvaluationRequest, 'isForThresho
   readonly checkCanceled: () => Promise<void>;
 }
 
-export async function evaluateParts(options: EvaluationOptions): Promise<Evaluated__Output> {
-  const total = [...options.parts.values()].reduce((sum, rows) => sum + rows.length, 0);
-  const parts: EvaluatedPart__Output[] = [];
+/** The sums so far. They are consistent whenever the evaluation can be canceled, so that a later call can continue it. */
+export interface EvaluationProgress {
+  readonly counting: Accumulator;
+  readonly jackknife: JackknifeTally | null;
+  readonly parts: Map<number, PartProgress>;
+}
+
+interface PartProgress {
+  readonly tally: Tally;
+  count: number;
+  badSamples: number;
+  videos: number;
+}
+
+export function beginEvaluation(options: EvaluationOptions): EvaluationProgress {
   const { set, temperatures, samples, program, isForThresholds, confidenceThreshold } = options;
   // The test measures the output of `thaw predict`. Validation runs in every epoch, and chunks cost half as much.
   const isByVideo = set === 'test' && options.videos !== undefined;
@@ -69,14 +81,23 @@ export async function evaluateParts(options: EvaluationOptions): Promise<Evaluat
   const jackknife = options.needsJackknife
     ? jackknifeTally(options, () => program.counting({ temperatures: [], samples, isTest: false, isByVideo }))
     : null;
-  const sorted = [...options.parts].sort(([a], [b]) => a - b);
-  const order = inViews(
-    refsOf(
-      set,
-      sorted.flatMap(([, rows]) => rows),
-    ),
-    options.views,
+  return { counting, jackknife, parts: new Map() };
+}
+
+/** Evaluates the samples that `progress` lacks, and returns the sums of all. */
+export async function evaluateParts(
+  options: EvaluationOptions,
+  progress = beginEvaluation(options),
+): Promise<Evaluated__Output> {
+  const { counting, jackknife } = progress;
+  invariant(
+    [...progress.parts.keys()].every((part) => options.parts.has(part)),
+    'a continued evaluation has lost a part',
   );
+  const sorted = [...options.parts].sort(([a], [b]) => a - b);
+  const remaining = sorted.flatMap(([part, rows]) => rows.slice(samplesIn(progress.parts.get(part))));
+  const order = inViews(refsOf(options.set, remaining), options.views);
+  const total = sorted.reduce((sum, [, rows]) => sum + rows.length, 0);
   let position = 0;
   const advance = (rows: number): Upcoming => {
     position += rows;
@@ -84,10 +105,18 @@ export async function evaluateParts(options: EvaluationOptions): Promise<Evaluat
   };
   await options.features.fill(order);
   options.board.enter('evaluate', total);
+  options.board.set({ done: total - remaining.length });
+  const parts: EvaluatedPart__Output[] = [];
   for (const [part, rows] of sorted) {
-    parts.push(await evaluatePart({ part, rows, counting, jackknife, advance }, options));
+    const sums = progress.parts.get(part) ?? { tally: newTally(), count: 0, badSamples: 0, videos: 0 };
+    progress.parts.set(part, sums);
+    parts.push(await evaluatePart({ part, rows, sums, counting, jackknife, advance }, options));
   }
   return { parts, counts: counting.counts(), ...(jackknife && { jackknife: jackknife.totals() }) };
+}
+
+function samplesIn(sums: PartProgress | undefined): number {
+  return sums ? sums.count + sums.badSamples : 0;
 }
 
 /** Returns the options that a coordinator's directive determines. */
@@ -102,6 +131,7 @@ export function requestedBy(
 interface Part {
   readonly part: number;
   readonly rows: readonly number[];
+  readonly sums: PartProgress;
   readonly counting: Accumulator;
   readonly jackknife: JackknifeTally | null;
   /** Moves on by a number of rows, and returns the samples after them. */
@@ -109,13 +139,12 @@ interface Part {
 }
 
 async function evaluatePart(
-  { part, rows, counting, jackknife, advance }: Part,
+  { part, rows, sums, counting, jackknife, advance }: Part,
   options: EvaluationOptions,
 ): Promise<EvaluatedPart__Output> {
   const { blockSize, labels, set } = options;
-  const tally = newTally();
-  let [count, badSamples] = [0, 0];
-  for (let start = 0; start < rows.length; start += blockSize) {
+  const { tally } = sums;
+  for (let start = samplesIn(sums); start < rows.length; start += blockSize) {
     const refs = refsOf(set, rows.slice(start, start + blockSize));
     const upcoming = advance(refs.length * framingsOf(options.views).length);
     const sampleLabels = labels(refs);
@@ -127,10 +156,10 @@ async function evaluatePart(
     const size = predictions.length / blockSize;
     for (const [row, { index: sample }] of refs.entries()) {
       if (!present[row]) {
-        badSamples += 1;
+        sums.badSamples += 1;
         continue;
       }
-      count += 1;
+      sums.count += 1;
       const loss = checkedLoss(losses[row] as number, `${set} sample ${sample}`);
       tally.add('loss', loss);
       const outputs = predictions.subarray(row * size, (row + 1) * size);
@@ -144,20 +173,21 @@ async function evaluatePart(
   if (counting.addVideo) {
     // A video belongs to the part that has its first chunk.
     const own = new Set(rows);
-    for (const video of options.videos?.filter((one) => own.has(one.rows[0] as number)) ?? []) {
+    for (const video of options.videos?.filter((one) => own.has(one.rows[0] as number)).slice(sums.videos) ?? []) {
       const outputs = await predictVideo(video, options);
+      sums.videos += 1;
       if (!outputs) continue;
       counting.addVideo(tally, { ...video, outputs });
       jackknife?.addVideo({ ...video, outputs });
     }
   }
-  return { part, count, badSamples, ...tally.totals() };
+  return { part, count: sums.count, badSamples: sums.badSamples, ...tally.totals() };
 }
 
 /** Computes the outputs for a whole video as `thaw predict` does. Returns null if the video is unreadable. */
 async function predictVideo(
   { rows, windows, windowsPerChunk: count }: ChunkedVideo,
-  { set, features: source, program, blockSize, checkCanceled }: EvaluationOptions,
+  { set, features: source, program, blockSize, board, checkCanceled }: EvaluationOptions,
 ): Promise<Float32Array | null> {
   const features: Float32Array[] = [];
   let isReadable = false;
@@ -167,6 +197,7 @@ async function predictVideo(
     const floats = chunk.features.length / count;
     for (let i = 0; i < count; i++) features.push(chunk.features.slice(i * floats, (i + 1) * floats));
     isReadable ||= chunk.present[0] === true;
+    board.tick(0);
     await checkCanceled();
   }
   return isReadable ? predictWindows(program, { features: features.slice(0, windows), blockSize, count }) : null;
