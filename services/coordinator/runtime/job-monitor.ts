@@ -56,7 +56,7 @@ export function jobMonitor(taken: JobState, ports: CoordinatorPorts): JobMonitor
       const extraction = { secondsLeft: forecastOf(state).featureSecondsLeft, limit: meter.read(state).limit };
       const size = advisor.observe(state, heartbeats.training(state), clock.wall(), extraction);
       const found = state.hasSlowExchangeLogged ? null : advisor.slowExchange;
-      const slowdowns = speeds.tick(state);
+      const slowdowns = speeds.tick(state, clock.monotonic());
       return [
         ...(slowdowns ? [{ kind: 'speedsMeasured', slowdowns } as const] : []),
         ...(size ? [{ kind: 'groupMeasured', size } as const] : []),

@@ -60,7 +60,7 @@ const fillSecondsMax = 60;
 /** `slots` is the number of trainer slots on this machine. Absent if trainers run elsewhere. */
 export function scaleAdvisor(slots?: number): ScaleAdvisor {
   let advice: ScaleAdvice | null = null;
-  /** The work and stage that the advice and the times of steps belong to. */
+  /** The work, stage and stragglers that the advice and the times of steps belong to. */
   let subject = '';
   let tried = new Map<number, number>();
   let slow: SlowPeriod | null = null;
@@ -107,7 +107,8 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
       }
       if (isDone(state)) slow = null;
       if (work.kind !== 'train' && work.kind !== 'pass') return null;
-      const currentSubject = `${work.kind} ${work.train.stage}`;
+      const stragglers = state.members.flatMap(({ name, slowdown = 1 }) => (slowdown > 1 ? [name] : []));
+      const currentSubject = `${work.kind} ${work.train.stage} ${stragglers}`;
       if (currentSubject !== subject) {
         [subject, advice, tried, slow] = [currentSubject, null, new Map(), null];
         [trial, doubledStepShare] = [null, null];

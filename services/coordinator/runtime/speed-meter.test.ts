@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { lose, membersOf, setSteps } from '../testing/driver-actions.ts';
 import { speedMeter } from './speed-meter.ts';
@@ -29,7 +30,7 @@ function fourTrainers(changes: Partial<JobPlan> = {}) {
         };
         meter.observe(play.state, incarnationOf(i), beat as unknown as Heartbeat__Output);
       }
-      const slowdowns = meter.tick(play.state);
+      const slowdowns = meter.tick(play.state, 1000 * count);
       if (slowdowns) play.dispatch({ kind: 'speedsMeasured', slowdowns });
       if (play.kind() === 'halt') setSteps(play, { 0: count, 1: count, 2: count, 3: count }).reportAll();
     }
@@ -65,6 +66,21 @@ test('a trainer that is too slow for one shard is idle until the others need it'
   assert.deepEqual(run(12, [1, 1, 1, 14]), [11, 11, 10, 0]);
   assert.match(play.state.idle?.reason ?? '', /trainer-3.*14\.0 times/);
   assert.deepEqual(lose(play, 0).state.preparation?.joining, [incarnationOf(3)]);
+});
+
+test('an idle straggler is measured again after four minutes, and after eight if it is still slow', () => {
+  const { play, run } = fourTrainers();
+  const seconds = [1, 1, 1, 14];
+  for (const idleSeconds of [240, 480]) {
+    assert.equal(run(12, seconds)[3], 0);
+    run(idleSeconds - 10, seconds);
+    assert.ok(play.state.idle);
+    run(10, seconds);
+    const { revision, joining } = play.state.preparation ?? assert.fail();
+    assert.deepEqual(joining, [incarnationOf(3)]);
+    play.dispatch({ kind: 'report', from: incarnationOf(3), report: { revision, prepared: {} } as Report__Output });
+    assert.deepEqual(run(1, seconds), [8, 8, 8, 8]);
+  }
 });
 
 for (const [step, work] of [

@@ -1,9 +1,11 @@
 // Measures each trainer's speed from its heartbeats: its busy time per row in the extraction pass, and per step in
 // training. Each stage starts with the speeds of the pass, and its own measurements then correct them.
+// An idle trainer cannot be measured, so its slowdown expires.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { searchStepOf } from '../core/extraction/head-search.ts';
+import { slowVerdictSeconds } from '../core/failures/policy.ts';
 import { hasUnsharedFeatures } from '../core/membership/group-size.ts';
 import { slowdownsOf, stepSecondsWith } from '../core/membership/speeds.ts';
 import type { Generation } from '../core/state/member.ts';
@@ -13,8 +15,8 @@ type Slowdowns = Readonly<Record<string, number>>;
 
 export interface SpeedMeter {
   observe(state: JobState, from: string, heartbeat: Heartbeat__Output): void;
-  /** Returns new slowdowns by incarnation, if the shards should follow them. */
-  tick(state: JobState): Slowdowns | null;
+  /** Returns new slowdowns by incarnation, if the shards should follow them. `now`: monotonic milliseconds. */
+  tick(state: JobState, now: number): Slowdowns | null;
 }
 
 /** A trainer's busy time and its rows or steps, between two heartbeats in which that count has increased. */
@@ -38,6 +40,7 @@ export function speedMeter(): SpeedMeter {
   const latest = new Map<string, Interval & { readonly revision: number }>();
   const ofPass: Intervals = new Map();
   const ofSteps: Intervals = new Map();
+  const expiredAt = verdictTimer();
   let measured: { readonly stage: number; readonly generation: number } | null = null;
   /** The result of the previous measurement. A single one may show only a passing delay. */
   let wasUnbalanced = false;
@@ -80,9 +83,16 @@ export function speedMeter(): SpeedMeter {
       const interval = { seconds: seconds - before.seconds, count: count - before.count };
       intervals.set(from, [...(intervals.get(from) ?? []), interval].slice(-intervalsMax));
     },
-    tick(state) {
+    tick(state, now) {
       const { directive, generation, engine } = state;
       if (directive?.work.kind !== 'train' || !generation) return null;
+      const expired = expiredAt(state, now);
+      if (expired.length > 0) {
+        // A trainer that is still slow delays every step of its measurement.
+        intervalsNeeded = intervalsMin;
+        for (const incarnation of expired) ofPass.delete(incarnation);
+        return Object.fromEntries(expired.map((incarnation) => [incarnation, 1]));
+      }
       const { train } = directive.work;
       const before = measured;
       measured = { stage: train.stage, generation: generation.number };
@@ -97,6 +107,24 @@ export function speedMeter(): SpeedMeter {
       // After a failover, the stored speeds are all that is known.
       return before || ofPass.size > 0 ? slowdownsInPass(state, ofPass) : null;
     },
+  };
+}
+
+/** Returns a function that lists the trainers whose time as idle stragglers has just ended. */
+function verdictTimer(): (state: JobState, now: number) => string[] {
+  const verdicts = new Map<string, number>();
+  let deadlines = new Map<string, number>();
+  return ({ members, idle }, now) => {
+    const slow = members.filter(({ incarnation, slowdown = 1 }) => slowdown > 1 && idle?.members.includes(incarnation));
+    const deadlineOf = (one: string): number =>
+      deadlines.get(one) ?? now + 1000 * slowVerdictSeconds(verdicts.get(one) ?? 0);
+    deadlines = new Map(slow.map(({ incarnation }) => [incarnation, deadlineOf(incarnation)]));
+    const expired = [...deadlines.keys()].filter((one) => deadlineOf(one) <= now);
+    for (const one of expired) {
+      deadlines.delete(one);
+      verdicts.set(one, (verdicts.get(one) ?? 0) + 1);
+    }
+    return expired;
   };
 }
 
