@@ -106,6 +106,8 @@ export interface Calibration {
 
 export interface BadSamples {
   readonly counts: PerSplit<number>;
+  /** The number of counted samples whose objects became readable again. Absent if there are none. */
+  readonly recovered?: Partial<PerSplit<number>>;
   /** The first bad samples. A long list is truncated. */
   readonly listed: readonly ListedBadSample[];
 }
@@ -117,6 +119,8 @@ interface ListedBadSample {
   /** Both are set if the sample's object is unavailable: its index in the split, and the step from which no trainer used it. */
   readonly index?: number;
   readonly skippedFromStep?: number;
+  /** The job's step when the object was readable again. */
+  readonly recoveredAtStep?: number;
 }
 
 /** The cross-validated result of a linear probe on one candidate's features. */

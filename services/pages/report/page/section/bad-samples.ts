@@ -17,10 +17,15 @@ export function badSamplesSection({ report, job }: PageData): Section {
     ([set, count]) => `${groupedText(count)} of ${groupedText(samples[set] ?? 0)} in ${set}`,
   );
   const rows = [
-    ...badSamples.listed.map(({ id, split, reason, skippedFromStep: step }) => ({
+    ...badSamples.listed.map(({ id, split, reason, skippedFromStep: step, recoveredAtStep }) => ({
       id,
       set: split as string,
-      reason: step === undefined ? reason : `skipped from step ${groupedText(step)}: ${reason}`,
+      reason:
+        recoveredAtStep !== undefined
+          ? `readable again at step ${groupedText(recoveredAtStep)}: ${reason}`
+          : step === undefined
+            ? reason
+            : `skipped from step ${groupedText(step)}: ${reason}`,
     })),
     ...absent.map((id) => ({ id, set: '', reason: 'its file or a value in its row is missing' })),
   ];
