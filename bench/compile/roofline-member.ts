@@ -22,7 +22,13 @@ function measure(samples: number, plannedSeconds: number, run: () => unknown): W
   run();
   takeCounters();
   const flops: number[] = [];
-  if (model.device) model.device.observer = { setCompiling() {}, addFlops: (count) => flops.push(count) };
+  if (model.device)
+    model.device.observer = {
+      setCompiling() {},
+      beginDeviceCall() {},
+      endDeviceCall() {},
+      addFlops: (count) => flops.push(count),
+    };
   run();
   const { busyMs, launches } = countsOf([{ counters: JSON.parse(takeCounters() as string) }]);
   return {

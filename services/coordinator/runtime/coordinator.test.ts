@@ -7,12 +7,12 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
+import { hangTimeout } from '../core/failures/policy.ts';
 import type { CoreEvent } from '../core/state/events.ts';
 import type { JobState } from '../core/state/state.ts';
 import { aCheckpointReport, aHello, aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import type { FirstEvent } from './coordinator.ts';
 import { inboxEventsMax } from './inbox.ts';
-import { hungMilliseconds } from './liveness.ts';
 import type { CoordinatorPorts } from './ports.ts';
 import { aWorld, settled } from './testing/a-world.ts';
 
@@ -377,15 +377,18 @@ describe('a trainer that hangs', () => {
     said({ hello: aHello(0) });
     await settled();
     const heartbeat = { phase: 'compute', ticks: 3, waitingFor: '', step: 0 } as Heartbeat__Output;
-    for (; now <= hungMilliseconds; now += 250) {
+    for (; now <= 1000 * hangTimeout.seconds; now += 250) {
       if (now % 1000 === 0) said({ heartbeat });
       mock.timers.tick(250);
     }
     await settled();
-    assert.ok(journal.includes('disconnect 0'), 'should it wake, it comes as one that wants to join');
+    assert.ok(
+      journal.some((line) => line.startsWith('refuse 0')),
+      'the refusal ends its process',
+    );
     const lost = saved.flatMap(({ outbox }) => outbox).find(({ entry }) => entry.kind === 'trainerLost');
     assert.ok(lost?.entry.kind === 'trainerLost');
-    assert.match(lost.entry.reason, /^hung in compute: no progress for 60 s/);
+    assert.match(lost.entry.reason, /^TrainerHung: hung in compute: no progress for 60 s/);
     coordinator.post({ kind: 'cancel', reason: 'seen enough' });
     await run;
   });

@@ -29,6 +29,7 @@ import { jobMonitor } from './job-monitor.ts';
 import { createLiveness, lossEvent } from './liveness.ts';
 import type { CoordinatorPorts } from './ports.ts';
 import { createPublisher, type Publisher, type PublisherHandlers } from './publisher.ts';
+import { sampleRetries } from './sample-retries.ts';
 import { createSeenSamples } from './seen-samples.ts';
 
 /** The event with which the loop starts. */
@@ -90,7 +91,7 @@ export class Coordinator {
   ) {
     this.#ports = ports;
     this.#state = taken;
-    this.#seenSamples = createSeenSamples(before.badSamples);
+    this.#seenSamples = createSeenSamples(before.badSamples, taken.term);
     this.#storedAt = ports.clock.monotonic();
     this.#checkpointAt = this.#storedAt;
     this.#savedAt = this.#storedAt;
@@ -426,6 +427,7 @@ export class Coordinator {
     const { clock } = this.#ports;
     let tickedAt = clock.monotonic();
     let resentAt = tickedAt;
+    const retries = sampleRetries(this.#seenSamples, this.#ports.isReadable);
     return setInterval(() => {
       const now = clock.monotonic();
       const late = Math.max(0, now - tickedAt - 2 * tickMilliseconds);
@@ -435,7 +437,7 @@ export class Coordinator {
         resentAt = now;
         this.#directives.resend(this.#state);
       }
-      for (const event of this.#monitor.tick(this.#state)) this.post(event);
+      for (const event of [...this.#monitor.tick(this.#state), ...retries.tick(this.#state, now)]) this.post(event);
       if (!hasUnsavedSteps(this.#state)) this.#savedAt = now;
       if (now - this.#storedAt >= renewMilliseconds) this.#renew();
       if (now - this.#checkpointAt >= this.#state.plan.snapshotSeconds * 1000) this.#checkpointDue(now);

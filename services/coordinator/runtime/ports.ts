@@ -1,6 +1,7 @@
 // Interfaces for the runtime's I/O. The implementations are in adapters/, and tests provide fakes.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
+import type { SamplePosition } from '@thaw/common/data/sample-file.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import type { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
@@ -98,6 +99,8 @@ export interface CoordinatorPorts {
   readonly warn?: ((message: string) => void) | undefined;
   /** The state of this process's requests to a bucket. */
   readonly ownRequests?: Pick<RetryDeadline, 'problem'> | undefined;
+  /** Whether a sample's object can be read now. Absent for a local dataset. */
+  readonly isReadable?: ((sample: SamplePosition) => Promise<boolean>) | undefined;
   readonly store: StateStore;
   readonly stream: EventStream;
   readonly sessions: Sessions;

@@ -4,6 +4,7 @@
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles, RemoteSample } from '@thaw/common/data/remote-files.ts';
+import type { SamplePosition } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { remoteSample } from './remote-files.ts';
@@ -44,18 +45,11 @@ export function faultCheckAmong(
   samples: number,
   sampleAt: (index: number) => RemoteSample,
 ): IsObjectFault {
-  const isReadable = (index: number): Promise<boolean> => {
-    const sample = sampleAt(index);
-    // A web server, whose files have no listed size, may not support range requests.
-    const isRanged = Boolean(sample.bytes) && !isFrameFolder(sample.path);
-    return remote.read(isRanged ? { ...sample, offset: sample.offset ?? 0, bytes: 1 } : sample).then(
-      () => true,
-      (thrown: unknown) => (isRefusal(thrown) ? false : Promise.reject(thrown)),
-    );
-  };
   const areMostReadable = async (): Promise<boolean> => {
     const count = Math.min(witnessesMax, samples);
-    const witnesses = Array.from({ length: count }, (_, i) => isReadable(Math.floor(((i + 0.5) * samples) / count)));
+    const witnesses = Array.from({ length: count }, (_, i) =>
+      isReadable(remote, sampleAt(Math.floor(((i + 0.5) * samples) / count))),
+    );
     return (await Promise.all(witnesses)).filter(Boolean).length > count / 2;
   };
 
@@ -72,6 +66,23 @@ export function faultCheckAmong(
     });
     return next;
   };
+}
+
+/** Returns a function that finds out whether a sample's object can be read now. It throws BucketUnavailable. */
+export function readabilityCheck(
+  remote: Pick<RemoteFiles, 'read'>,
+  manifest: Pick<DataManifest, 'sets'>,
+): (sample: SamplePosition) => Promise<boolean> {
+  return async (sample) => isReadable(remote, remoteSample(manifest, sample));
+}
+
+function isReadable(remote: Pick<RemoteFiles, 'read'>, sample: RemoteSample): Promise<boolean> {
+  // A web server, whose files have no listed size, may not support range requests.
+  const isRanged = Boolean(sample.bytes) && !isFrameFolder(sample.path);
+  return remote.read(isRanged ? { ...sample, offset: sample.offset ?? 0, bytes: 1 } : sample).then(
+    () => true,
+    (thrown: unknown) => (isRefusal(thrown) ? false : Promise.reject(thrown)),
+  );
 }
 
 export function isRefusal(thrown: unknown): thrown is ThawError {

@@ -35,6 +35,7 @@ export class ReadAhead {
   readonly #loadOf = new Map<string, Load>();
   readonly #arrived = new Map<string, { readonly row: Row; readonly tier: Tier | null }>();
   #rowsUntilRefill = 0;
+  #badRowDrops = 0;
 
   constructor(options: FeatureSourceOptions) {
     this.#options = options;
@@ -83,8 +84,11 @@ export class ReadAhead {
     });
   }
 
+  /** Empties the queue if its rows were loaded for another purpose, or may lack samples that are readable again. */
   #use(purpose: LoadPurpose): void {
-    if (purpose !== this.#purpose) this.#follow([], [], 0);
+    const { badRowDrops } = this.#options.store.memory;
+    if (purpose !== this.#purpose || badRowDrops !== this.#badRowDrops) this.#follow([], [], 0);
+    this.#badRowDrops = badRowDrops;
     this.#purpose = purpose;
   }
 

@@ -27,6 +27,8 @@ export interface SessionHandlers {
   compilation?(choice: CompileChoice): void;
   /** Called with a directive newer than any before. */
   directive(directive: Directive__Output): void;
+  /** Called before a directive after which the unavailable samples are read again. */
+  samplesRecovered?(): void;
   /** Called with a sync point newer than any before. */
   syncPoint(syncPoint: SyncPoint__Output): void;
   chunks(chunks: ChunkAssignment__Output): void;
@@ -76,13 +78,22 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
   let checkpoint: TrainerMessage | null = null;
   let extracted: TrainerMessage | null = null;
   let failure: TrainerMessage | null = null;
-  const badSamples: TrainerMessage[] = [];
+  let badSamples: TrainerMessage[] = [];
+
+  /** Resending a recovered sample would make all trainers skip it again. */
+  const samplesRecovered = (): void => {
+    badSamples = badSamples.map((message) => ({
+      badSamples: { samples: (message.badSamples?.samples ?? []).filter(({ index }) => index === undefined) },
+    }));
+    handlers.samplesRecovered?.();
+  };
 
   const receivedDirective = (directive: Directive__Output): void => {
     if (directive.term < highestTerm) return;
     highestTerm = directive.term;
     stream?.send({ ack: { term: directive.term, revision: directive.revision } });
     if (directive.revision > (newest?.revision ?? 0)) {
+      if ((directive.skipped?.recovery ?? '') !== (newest?.skipped?.recovery ?? '')) samplesRecovered();
       newest = directive;
       handlers.directive(directive);
     } else if (report?.report?.revision === directive.revision) {

@@ -111,6 +111,7 @@ const session = createSession(
       Atomics.store(fence, 0, directive.revision);
       post({ kind: 'directive', directive });
     },
+    samplesRecovered: () => downloads?.forgetUnavailable(),
     syncPoint(syncPoint) {
       log.info({ term: syncPoint.term, number: syncPoint.number, change: syncPoint.change }, 'syncPoint');
       post({ kind: 'syncPoint', syncPoint });

@@ -1,5 +1,5 @@
 // Decodes blocks of samples into rows of bytes, augmenting training samples. Several samples are read concurrently,
-// overlapping with compute. A sample with undecodable content or an unavailable object is marked bad and reported once.
+// overlapping with compute. A sample with undecodable content or an unavailable object is marked bad and reported.
 // Other failures, such as a file that cannot be opened, are retried and then fail this trainer. A local file that
 // changed since the dataset was indexed is an error.
 
@@ -33,7 +33,7 @@ export interface RowSourceOptions extends Omit<ViewOptions, 'samples'> {
   /** Absent if all samples are local. */
   readonly requestDownloads?: RequestDownloads | undefined;
   readonly blockSize: number;
-  /** Called with the bad samples of a block that were not reported before, if there are any. */
+  /** Called with a block's unavailable samples and its newly found corrupt ones, if there are any. */
   readonly onBad: (samples: readonly UnreadableSample[]) => void;
 }
 
@@ -173,13 +173,13 @@ export function isUnavailable(thrown: unknown): thrown is ThawError {
   return thrown instanceof ThawError && thrown.code === 'SampleUnavailable';
 }
 
-/** Wraps `onBad` so that it receives each sample once, and no empty list. */
+/** Wraps `onBad` so that it receives each corrupt sample once, and no empty list. An object can be denied repeatedly. */
 export function reportingOnce(onBad: RowSourceOptions['onBad']): RowSourceOptions['onBad'] {
   const reported = new Set<string>();
-  const keyOf = ({ set, id, index }: UnreadableSample): string => `${set}/${index}/${id}`;
+  const keyOf = ({ set, id }: UnreadableSample): string => `${set}/${id}`;
   return (samples) => {
-    const fresh = samples.filter((sample) => !reported.has(keyOf(sample)));
-    for (const sample of fresh) reported.add(keyOf(sample));
+    const fresh = samples.filter((sample) => sample.index !== undefined || !reported.has(keyOf(sample)));
+    for (const sample of fresh) if (sample.index === undefined) reported.add(keyOf(sample));
     if (fresh.length > 0) onBad(fresh);
   };
 }

@@ -13,7 +13,7 @@ import type { FetchSample } from '../comms/sample-fetcher.ts';
 import { DownloadScheduler, type FileLease } from './download-scheduler.ts';
 import { type DownloadRequest, lend, type SampleLease } from './lease-channel.ts';
 import { sampleCache } from './sample-cache.ts';
-import { type SampleDownload, type ScratchOptions, scratchStore } from './scratch-store.ts';
+import { type SampleDownload, type ScratchOptions, type ScratchStore, scratchStore } from './scratch-store.ts';
 
 /** The folder under the cache directory that has a scratch folder for each trainer process. */
 export const scratchFolder = 'downloading';
@@ -31,7 +31,7 @@ export interface DownloadSettings extends Pick<ScratchOptions, 'servedRoot' | 'r
   readonly cacheBytes: number;
 }
 
-export interface SampleDownloads {
+export interface SampleDownloads extends Pick<ScratchStore, 'forgetUnavailable'> {
   request(request: DownloadRequest): void;
   /** Deletes the scratch folder. */
   close(): Promise<void>;
@@ -82,6 +82,7 @@ export async function sampleDownloads(
       const nextLease = (position: SamplePosition) => (isDownloaded(position) && leases.shift()) || notDownloaded;
       for (const { port, positions } of groups) lend(port, positions.map(nextLease));
     },
+    forgetUnavailable: store.forgetUnavailable,
     close: () => removeFolder(folder),
   };
 }

@@ -26,6 +26,8 @@ export type SampleDownload = WantedFile & SamplePosition;
 export interface ScratchStore extends DownloadStore<SampleDownload> {
   /** Returns `file` once it has the bytes of a sample in it. */
   complete(file: string, sample: SamplePosition): Promise<string>;
+  /** Lets the unavailable files be requested again. */
+  forgetUnavailable(): void;
 }
 
 /** A smaller recording takes less time than the further requests for its parts. */
@@ -83,6 +85,7 @@ export function scratchStore({
   };
 
   return {
+    forgetUnavailable: () => unavailable.clear(),
     async complete(file, { set, index }) {
       await recordings.get(file)?.(timeRangeOf(columnsOf(manifest, set), index) ?? { start: 0 });
       return file;

@@ -11,19 +11,17 @@ function afterCheck(hasCopies: boolean) {
   const unchecked = uncheckedSamples((bad) => reported.push(...bad), hasCopies);
   unchecked.onBad([archived, corrupt]);
   assert.equal(unchecked.samples.key, 'train/3');
-  const load = (isRead: boolean) =>
-    unchecked.afterChecks(async () => ({ input: new Uint8Array(), present: [isRead] }))([{ ...archived, view: 0 }]);
-  return { reported, load };
+  unchecked.endChecks();
+  return { reported, unchecked };
 }
 
 test('without copies, a sample that the checks cannot download is reported at once', () => {
   assert.deepEqual(afterCheck(false).reported, [archived, corrupt]);
 });
 
-test('with copies, that sample is reported once, when training cannot read it either', async () => {
-  const { reported, load } = afterCheck(true);
-  await load(true);
+test('with copies, that sample is reported when training cannot read it either', () => {
+  const { reported, unchecked } = afterCheck(true);
   assert.deepEqual(reported, [corrupt]);
-  await Promise.all([load(false), load(false)]);
+  unchecked.onBad([archived]);
   assert.deepEqual(reported, [corrupt, archived]);
 });

@@ -3,7 +3,7 @@
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LoadBlock } from '../cache/input-level.ts';
-import type { RowSourceOptions, UnreadableSample } from './row-source.ts';
+import type { RowSourceOptions } from './row-source.ts';
 import { SkippedSamples } from './skipped-samples.ts';
 
 export interface UncheckedSamples {
@@ -12,23 +12,18 @@ export interface UncheckedSamples {
   readonly onBad: RowSourceOptions['onBad'];
   /** Returns the loader for the checks. With copies, it gives an empty block if the whole bucket refuses reads. */
   forChecks(loadBlock: LoadBlock, blockBytes: number): LoadBlock;
-  /** Ends the checks, and returns the loader for training. */
-  afterChecks(loadBlock: LoadBlock): LoadBlock;
+  endChecks(): void;
 }
 
 export function uncheckedSamples(report: RowSourceOptions['onBad'], hasCopies: boolean): UncheckedSamples {
   const samples = new SkippedSamples();
-  const withheld = new Set<UnreadableSample>();
   let isChecking = true;
   return {
     samples,
     onBad(bad) {
-      for (const sample of bad) {
-        if (!isChecking || sample.index === undefined) continue;
-        samples.add(sample.set, [sample.index]);
-        if (hasCopies) withheld.add(sample);
-      }
-      const others = bad.filter((sample) => !withheld.has(sample));
+      if (!isChecking) return report(bad);
+      for (const { set, index } of bad) if (index !== undefined) samples.add(set, [index]);
+      const others = bad.filter(({ index }) => !hasCopies || index === undefined);
       if (others.length > 0) report(others);
     },
     forChecks: (loadBlock, blockBytes) => (refs) =>
@@ -37,19 +32,8 @@ export function uncheckedSamples(report: RowSourceOptions['onBad'], hasCopies: b
         for (const { set, index } of refs) samples.add(set, [index]);
         return { input: new Uint8Array(blockBytes), present: refs.map(() => false) };
       }),
-    afterChecks(loadBlock) {
+    endChecks() {
       isChecking = false;
-      if (withheld.size === 0) return loadBlock;
-      return async (refs, ...rest) => {
-        const block = await loadBlock(refs, ...rest);
-        const unread = refs.filter((_, row) => !block.present[row]);
-        const due = [...withheld].filter((one) =>
-          unread.some(({ set, index }) => set === one.set && index === one.index),
-        );
-        for (const sample of due) withheld.delete(sample);
-        if (due.length > 0) report(due);
-        return block;
-      };
     },
   };
 }

@@ -79,6 +79,7 @@ export function jobWorkload(parts: JobParts): Workload {
     },
     evaluate: (work, membership) => evaluate({ ...parts, latest }, work, membership, nextEpochs.get(stages.entered())),
     rankBlocks: (membership, open) => measureBlocks({ ...parts, ...membership, owned: ownedShards(membership), open }),
+    forgetBadSamples: () => parts.store.memory.dropBadRows(),
     featureWork() {
       if (parts.counts.misses > 0) forgetFill(stages.entered());
       return featureWork(parts, written);

@@ -94,7 +94,8 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   // The coordinator admits a trainer with an incomplete check only if it has the job's engine class and library versions.
   const adoptsCheck = unchecked.samples.key !== '' && welcome.checkDigests.length > 0 && hasCopies;
   const origin = originOf(adoptsCheck ? welcome.checkDigests : [probe.digest, runtimeDigest], cache);
-  const checked = { ...loaded, loadBlock: unchecked.afterChecks(loaded.loadBlock) };
+  unchecked.endChecks();
+  const checked = { ...loaded, loadBlock: skipped.reloading(loaded.loadBlock) };
   const { features, store, counts } = openFeatures(link, checked, {
     ...options,
     context,
@@ -144,11 +145,13 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
 }
 
 function reportBadSamples(
-  bad: readonly UnreadableSample[],
+  found: readonly UnreadableSample[],
   link: CommsLink,
   skipped: SkippedSamples,
   log: Logger,
 ): void {
+  const bad = found.filter(({ set, index }) => index === undefined || !skipped.has({ set, index }));
+  if (bad.length === 0) return;
   for (const { set, id, reason, index } of bad) {
     if (index !== undefined) skipped.add(set, [index]);
     log.warn({ set, id, reason }, 'bad sample');

@@ -8,8 +8,10 @@ export interface _thaw_v1_BadSamples_Sample {
   'reason'?: (string);
   'index'?: (number);
   'skippedFromStep'?: (number | string | Long);
+  'recoveredAtStep'?: (number | string | Long);
   '_index'?: "index";
   '_skippedFromStep'?: "skippedFromStep";
+  '_recoveredAtStep'?: "recoveredAtStep";
 }
 
 export interface _thaw_v1_BadSamples_Sample__Output {
@@ -18,8 +20,10 @@ export interface _thaw_v1_BadSamples_Sample__Output {
   'reason': (string);
   'index'?: (number);
   'skippedFromStep'?: (number);
+  'recoveredAtStep'?: (number);
   '_index'?: "index";
   '_skippedFromStep'?: "skippedFromStep";
+  '_recoveredAtStep'?: "recoveredAtStep";
 }
 
 export interface BadSamples {

@@ -13,8 +13,10 @@ export interface _thaw_v1_SkippedSamples_Split__Output {
 
 export interface SkippedSamples {
   'splits'?: (_thaw_v1_SkippedSamples_Split)[];
+  'recovery'?: (string);
 }
 
 export interface SkippedSamples__Output {
   'splits': (_thaw_v1_SkippedSamples_Split__Output)[];
+  'recovery': (string);
 }

@@ -148,3 +148,6 @@ export function slowVerdictSeconds(earlierVerdicts: number): number {
 export function sampleVerdictSeconds(unavailableSamples: number): number {
   return Math.max(5, unavailableSamples / 20);
 }
+
+/** Each recovery halts training briefly, so a sample that keeps failing after it waits for the next epoch. */
+export const recoveriesPerEpochMax = 3;

@@ -27,6 +27,7 @@ export function changeText(state: JobState, before: Pick<JobState, 'wanted'>): s
     ...(departingNames(state) ? [`without ${departingNames(state)}`] : []),
     ...(names ? [`with ${names}`] : []),
     ...(state.isUnbalanced && slow ? [`with fewer shards where ${slow}`] : []),
+    ...(state.directive?.skipsReadableSamples ? ['with the samples that are readable again'] : []),
   ];
   return `${parts.join(', ') || 'with the same trainers'}${scaled}`;
 }

@@ -103,8 +103,9 @@ function regroup(state: JobState, before: JobState, now: number): Decision {
   if (!interrupted) return reassignWork(state, directive.work as Exclude<Work, { train: unknown }>, now);
   const chosen = chosenMembers(state);
   const shouldStop = state.stopping !== null && (before.stopping === null || !('from' in directive.work));
-  const shouldBalance = state.isUnbalanced && directive.work.kind === 'train';
-  if (isGeneration(state, chosen) && !shouldStop && !shouldBalance) return { state, effects: [] };
+  const isOutdated =
+    (state.isUnbalanced && directive.work.kind === 'train') || (directive.skipsReadableSamples && canEndStep(state));
+  if (isGeneration(state, chosen) && !shouldStop && !isOutdated) return { state, effects: [] };
   if (canEndStep(state) && !isRestartFaster(state, chosen)) return requestHalt(state, before);
   return halt(state, now, {
     interrupted,

@@ -1,12 +1,13 @@
-// Counts unreadable samples and lists the first ones. Above the job's limit, the job fails and names them.
+// Counts unreadable samples and lists the first ones. Above the job's limit, the job fails and names them. A sample
+// that is readable again stays in the report, but no longer counts toward the limit.
 
 import { allowedText, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { type SetName, setNames } from '@thaw/common/data/manifest.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import { fail } from '../membership/failing.ts';
 import { record } from '../state/event-log.ts';
-import type { Decision } from '../state/events.ts';
-import { isTerminal, type JobState, type SeenBadSamples } from '../state/state.ts';
+import type { CoreEvent, Decision } from '../state/events.ts';
+import { isDone, isTerminal, type JobState, type SeenBadSamples } from '../state/state.ts';
 
 export const badSamplesListedMax = 200;
 /** Maximum total length of the listed ids and reasons. Ids are paths of up to 4096 characters. */
@@ -20,17 +21,39 @@ const reasonCharactersMax = 200;
 export function countBadSamples(state: JobState, now: number, samples: BadSamples__Output['samples']): Decision {
   const known = asListed(samples);
   if (known.length === 0 || isTerminal(state)) return { state, effects: [] };
-  const { counts, listed } = badSamplesOf(known, state.badSamples);
   const named = firstOf(known, eventCharactersMax);
   const more = known.length - named.length;
-  const counted = record({ ...state, badSamples: { counts, listed } }, now, {
+  const counted = record({ ...state, badSamples: badSamplesOf(known, state.badSamples) }, now, {
     kind: 'badSamples',
     samples: named,
     ...(more > 0 && { more }),
   });
-  const over = setNames.find((set) => (counts[set] ?? 0) > badSamplesAllowed(state.plan, state.plan.samples[set] ?? 0));
-  if (!over) return { state: counted, effects: [] };
-  return fail(counted, now, { code: 'TooManyBadSamples', message: overLimit(counted, over) });
+  return enforceLimit(counted, now);
+}
+
+/** Only a new directive changes the skipped samples, so regroup.ts replaces one that trains without recovered ones. */
+export function recountBadSamples(
+  state: JobState,
+  now: number,
+  { samples, haveRecovered }: Extract<CoreEvent, { readonly kind: 'badSamplesChanged' }>,
+): Decision {
+  if (isDone(state)) return { state, effects: [] };
+  const { directive } = state;
+  const outdated = haveRecovered &&
+    directive?.work.kind === 'train' && { directive: { ...directive, skipsReadableSamples: true as const } };
+  return enforceLimit({ ...state, ...outdated, badSamples: badSamplesOf(samples) }, now);
+}
+
+function enforceLimit(state: JobState, now: number): Decision {
+  const { plan, badSamples } = state;
+  const over = setNames.find((set) => unreadableIn(badSamples, set) > badSamplesAllowed(plan, plan.samples[set] ?? 0));
+  return over
+    ? fail(state, now, { code: 'TooManyBadSamples', message: overLimit(state, over) })
+    : { state, effects: [] };
+}
+
+function unreadableIn({ counts, recovered }: JobState['badSamples'], split: SetName): number {
+  return (counts[split] ?? 0) - (recovered?.[split] ?? 0);
 }
 
 const none: JobState['badSamples'] = { counts: { train: 0, validation: 0, test: 0 }, listed: [] };
@@ -38,9 +61,16 @@ const none: JobState['badSamples'] = { counts: { train: 0, validation: 0, test: 
 /** The number of unreadable samples per split, and the first few of them. */
 export function badSamplesOf(samples: Readonly<SeenBadSamples>, before = none): JobState['badSamples'] {
   const added = asListed(samples);
-  const counts = { ...before.counts };
-  for (const { split } of added) counts[split] = (counts[split] ?? 0) + 1;
-  return { counts, listed: firstOf([...before.listed, ...added], listedCharactersMax) };
+  const [counts, recovered] = [{ ...before.counts }, { ...before.recovered }];
+  for (const { split, recoveredAtStep } of added) {
+    counts[split] = (counts[split] ?? 0) + 1;
+    if (recoveredAtStep !== undefined) recovered[split] = (recovered[split] ?? 0) + 1;
+  }
+  return {
+    counts,
+    ...(Object.keys(recovered).length > 0 && { recovered }),
+    listed: firstOf([...before.listed, ...added], listedCharactersMax),
+  };
 }
 
 /**
@@ -69,9 +99,11 @@ function firstOf(samples: Listed, charactersMax: number): Listed {
 }
 
 function overLimit({ plan, badSamples }: JobState, split: SetName): string {
-  const splitSamples = badSamples.listed.filter((sample) => sample.split === split);
+  const splitSamples = badSamples.listed.filter(
+    (sample) => sample.split === split && sample.recoveredAtStep === undefined,
+  );
   const lines = splitSamples.slice(0, badSamplesInMessage).map(({ id, reason }) => `  ${id}: ${reason}`);
-  const count = badSamples.counts[split] ?? 0;
+  const count = unreadableIn(badSamples, split);
   const more = count > lines.length ? [`  and ${count - lines.length} more`] : [];
   return [
     `${count} of ${plan.samples[split]} ${split} samples are unreadable; data.maxBadSamples allows ${allowedText(plan, plan.samples[split] ?? 0)}:`,

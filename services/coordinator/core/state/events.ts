@@ -51,6 +51,8 @@ export type CoreEvent =
   | { readonly kind: 'speedsMeasured'; readonly slowdowns: Readonly<Record<string, number>> }
   /** Unreadable samples, each reported once: the runtime drops repetitions. */
   | { readonly kind: 'badSamples'; readonly from: string; readonly samples: BadSamples__Output['samples'] }
+  /** Counted samples have become readable, or unreadable again. `samples` lists all that were ever unreadable. */
+  | { readonly kind: 'badSamplesChanged'; readonly samples: SeenBadSamples; readonly haveRecovered: boolean }
   /** Cached results of the job's first stages, in order, with their unreadable samples that are not counted yet. */
   | {
       readonly kind: 'stagesFound';

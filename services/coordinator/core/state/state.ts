@@ -195,6 +195,8 @@ export interface DirectiveState {
   /** Number of the directive, never reused within a job. */
   readonly revision: number;
   readonly work: Work;
+  /** Set if the directive was sent with skipped samples that are readable again. */
+  readonly skipsReadableSamples?: true;
 }
 
 export interface Preparation {

@@ -16,6 +16,9 @@ export interface MemoryRows {
   roomFor(level: Level): number;
   /** Evicts every level that is not listed. */
   retain(levels: readonly Level[]): void;
+  /** Forgets which samples were unreadable. `badRowDrops` counts the calls, for those that hold rows elsewhere. */
+  dropBadRows(): void;
+  readonly badRowDrops: number;
   readonly bytes: number;
 }
 
@@ -29,6 +32,7 @@ interface CachedLevel {
 
 export function memoryRows(budgetBytes: number): MemoryRows {
   const levels = new Map<string, CachedLevel>();
+  let badRowDrops = 0;
   const cachedLevelOf = ({ key, rowBytes }: Level): CachedLevel => {
     const known = levels.get(key);
     if (known) return known;
@@ -68,6 +72,13 @@ export function memoryRows(budgetBytes: number): MemoryRows {
     retain(retained) {
       const keys = new Set(retained.map(({ key }) => key));
       for (const key of levels.keys()) if (!keys.has(key)) levels.delete(key);
+    },
+    dropBadRows() {
+      badRowDrops += 1;
+      for (const { rows } of levels.values()) for (const [key, row] of rows) if (row === 'bad') rows.delete(key);
+    },
+    get badRowDrops() {
+      return badRowDrops;
     },
     get bytes() {
       return [...levels.values()].reduce((sum, { bytes }) => sum + bytes, 0);

@@ -4,6 +4,7 @@ import { evaluationParts } from '@thaw/common/data/evaluation-parts.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { Loss } from '@thaw/graph/output-spec.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
+import { sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
 import { addSparse, denseOf, sparseOf, totalOf } from '@thaw/tasks/evaluation/sparse-counts.ts';
 import { noCounts } from '@thaw/tasks/evaluation/totals.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
@@ -21,7 +22,7 @@ import {
   smallGraph,
   smallPreprocessing,
 } from '../../testing/small-model.ts';
-import { evaluateParts, inViews } from './evaluation.ts';
+import { beginEvaluation, evaluateParts, inViews } from './evaluation.ts';
 
 const blockSize = 8;
 const samples = 21;
@@ -69,6 +70,10 @@ interface Asked {
 }
 
 function evaluate(program: StageProgram, wanted: readonly number[], asked: Asked = {}) {
+  return evaluateParts(optionsOf(program, wanted, asked));
+}
+
+function optionsOf(program: StageProgram, wanted: readonly number[], asked: Asked) {
   const { set = 'validation', temperatures = [], views } = asked;
   const board = progressBoard(newBoardBuffer());
   const checkCanceled = async () => {};
@@ -76,7 +81,7 @@ function evaluate(program: StageProgram, wanted: readonly number[], asked: Asked
   const own = new Map(wanted.map((part) => [part, parts[part] as readonly number[]]));
   const labelsOf = (refs: readonly { readonly index: number }[]) => refs.map(({ index }) => labels[index] as number);
   const options = { set, parts: own, samples: labels.length, labels: labelsOf, temperatures, views } as const;
-  return evaluateParts({ ...options, blockSize, program, features, board, checkCanceled });
+  return { ...options, blockSize, program, features, board, checkCanceled };
 }
 
 /** Evaluates every sample alone in a block, in plain arithmetic. */
@@ -282,4 +287,19 @@ test('evaluation reads ahead across its parts and beyond them, and checks for ca
     board: progressBoard(newBoardBuffer()),
   } as never);
   assert.deepEqual(did, ['fill 1,2,3,4,5', '1,2 then 3,4,5', 'check', '3,4 then 5,9', 'check', '5 then 9', 'check']);
+});
+
+test('an evaluation that is canceled within a part continues with more parts, and computes no block twice', async () => {
+  const options = { ...optionsOf(await aProgram(), [], { set: 'test' }), needsJackknife: true };
+  const [first = [], ...others] = parts;
+  const [own, all] = [new Map([[1, others.flat()]]), new Map([first, others.flat()].entries())];
+  const expected = await evaluateParts({ ...options, parts: all });
+  const [progress, ticks] = [beginEvaluation(options), options.board.get('ticks')];
+  await assert.rejects(
+    evaluateParts({ ...options, parts: own, checkCanceled: () => Promise.reject(new Error()) }, progress),
+  );
+  await evaluateParts({ ...options, parts: own }, progress);
+  const found = await evaluateParts({ ...options, parts: all }, progress);
+  assert.deepEqual(sumEvaluated([found]), sumEvaluated([expected]));
+  assert.deepEqual([options.board.get('ticks') - ticks, options.board.get('done')], [3, samples]);
 });
