@@ -15,6 +15,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { searchInBackground } from '@thaw/datasets/near-duplicates/background-search.ts';
+import { readabilityCheck } from '@thaw/datasets/remote/object-faults.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
 import { sharedFeatureFolder } from '@thaw/plan/feature-space.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -339,6 +340,7 @@ async function coordinate({
     log,
     warn: options.warn,
     ownRequests: options.bucketDeadline,
+    isReadable: prepared.remote && readabilityCheck(prepared.remote, prepared.manifest),
     store: { save: (state) => orFullDisk(out, () => store.save(state)) },
     stream: { append: (event) => orFullDisk(out, () => stream.append(event)), project: stream.project },
     sessions,
