@@ -19,7 +19,12 @@ export interface Applied {
   readonly samples: number;
 }
 
+/** The time in which a recovered sample must reach the trainers once all faults have ended. */
+const recoveryMillisecondsMax = 60_000;
+
 export class Checks {
+  /** The epochs in which each sample was skipped. */
+  readonly skippedEpochs = new Map<number, Set<number>>();
   readonly #world: World;
   /** The state digest after each step, from the fault-free run if there is one. */
   readonly states = new Map<number, string>();
@@ -51,6 +56,17 @@ export class Checks {
     const expected = this.#expected?.get(step) ?? this.states.get(step) ?? digest;
     expect(digest === expected, `${where} and holds ${digest}; expected ${expected}`);
     this.states.set(step, digest);
+  }
+
+  skipping({ name }: TrainerProcess, index: number, epoch: number): void {
+    const { time, scenario, policyFaults } = this.#world;
+    const healedAt = Math.max(scenario.quietAt, policyFaults.deniedUntil) + policyFaults.delayMilliseconds;
+    const roundMilliseconds = Math.max(...scenario.localSteps) * scenario.plan.shards * scenario.compute[1];
+    expect(
+      time.now < healedAt + recoveryMillisecondsMax + 2 * roundMilliseconds,
+      `${name} still skips sample ${index}, which is readable`,
+    );
+    this.skippedEpochs.set(index, (this.skippedEpochs.get(index) ?? new Set<number>()).add(epoch));
   }
 
   /** All shared features must exist before training starts. */

@@ -9,11 +9,14 @@ import { directiveFor } from '@thaw/coordinator/core/membership/directive.ts';
 import { welcomeMessage } from '@thaw/coordinator/core/membership/welcome.ts';
 import type { CoreEvent, Effect } from '@thaw/coordinator/core/state/events.ts';
 import { initialState } from '@thaw/coordinator/core/state/initial-state.ts';
-import type { JobState } from '@thaw/coordinator/core/state/state.ts';
+import type { JobState, SeenBadSamples } from '@thaw/coordinator/core/state/state.ts';
 import { decodeState, encodeState, sameStored } from '@thaw/coordinator/core/state/stored-form.ts';
 import { createDirectives, type Directives } from '@thaw/coordinator/runtime/directives.ts';
 import { coreEvent } from '@thaw/coordinator/runtime/incoming.ts';
 import { createLiveness, lossEvent } from '@thaw/coordinator/runtime/liveness.ts';
+import { sampleRetries } from '@thaw/coordinator/runtime/sample-retries.ts';
+import { createSeenSamples } from '@thaw/coordinator/runtime/seen-samples.ts';
+import { speedMeter } from '@thaw/coordinator/runtime/speed-meter.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import { restartLater } from './faults.ts';
 import { Housekeeping } from './housekeeping.ts';
@@ -35,6 +38,9 @@ export class CoordinatorProcess {
   #inbox: CoreEvent[] = [];
   #isTurning = false;
   #liveness = createLiveness();
+  #speeds = speedMeter();
+  #seenSamples = createSeenSamples();
+  #retries = sampleRetries(this.#seenSamples, undefined);
   #directives: Directives;
   #housekeeping: Housekeeping;
   #snapshotAt = 0;
@@ -62,8 +68,11 @@ export class CoordinatorProcess {
     this.#inbox = [];
     this.#isTurning = false;
     this.#liveness = createLiveness();
+    this.#speeds = speedMeter();
+    this.#seenSamples = createSeenSamples([...this.state.badSamples.listed], this.state.term);
+    this.#retries = sampleRetries(this.#seenSamples, async ({ index }) => !this.#world.policyFaults.isDenied(index));
     this.sessions = this.#newSessions();
-    this.#directives = createDirectives(this.sessions);
+    this.#directives = createDirectives(this.sessions, this.#seenSamples.skipped);
     this.#housekeeping = new Housekeeping(this.#world, this);
     this.#snapshotAt = this.clock.monotonic();
     this.#tickedAt = this.#snapshotAt;
@@ -125,6 +134,10 @@ export class CoordinatorProcess {
     }
     this.start({ kind: 'tookOver' });
     for (const { incarnation } of stored.members) this.#liveness.expect(incarnation, this.clock.monotonic());
+  }
+
+  get badSamples(): SeenBadSamples {
+    return this.#seenSamples.all();
   }
 
   post(event: CoreEvent): void {
@@ -267,6 +280,9 @@ export class CoordinatorProcess {
       const late = Math.max(0, now - this.#tickedAt - 2 * tickMilliseconds);
       this.#tickedAt = now;
       for (const loss of this.#liveness.check(now, late)) this.post(lossEvent(loss, true));
+      for (const event of this.#retries.tick(this.state, now)) this.post(event);
+      const slowdowns = this.#speeds.tick(this.state, now);
+      if (slowdowns) this.post({ kind: 'speedsMeasured', slowdowns });
       const isDue = now - resentAt >= resendMilliseconds;
       if (isDue) this.#repeat();
       this.#tickLater(isDue ? now : resentAt);
@@ -288,8 +304,9 @@ export class CoordinatorProcess {
       message: (from, message) => {
         this.#liveness.observe(from, this.clock.monotonic(), message.heartbeat);
         if (message.heartbeat) this.#heartbeatStep = Math.max(this.#heartbeatStep, message.heartbeat.step);
+        if (message.heartbeat) this.#speeds.observe(this.state, from, message.heartbeat);
         if (message.ack) this.#directives.acknowledged(from, message.ack.revision);
-        const event = coreEvent(from, message, (samples) => samples, true);
+        const event = coreEvent(from, message, this.#seenSamples.firstSeen, true);
         if (event) this.post(event);
       },
       closed: (from) => this.#liveness.closed(from, this.clock.monotonic()),

@@ -4,7 +4,7 @@ import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { scaleProblem } from '@thaw/coordinator/core/membership/members.ts';
 import { referenced } from '@thaw/coordinator/core/state/references.ts';
-import type { FaultKind } from './scenario.ts';
+import { type FaultKind, isPolicyFault, type PolicyFaultKind } from './scenario.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 import type { World } from './world.ts';
 
@@ -34,7 +34,10 @@ const cutWays = {
 } as const;
 
 type FaultOfCoordinator = (typeof faultsOfCoordinator)[number];
-type FaultOfTrainer = Exclude<FaultKind, FaultOfCoordinator | 'scale' | 'resizeGroup' | 'nodeError' | 'measureSpeed'>;
+type FaultOfTrainer = Exclude<
+  FaultKind,
+  FaultOfCoordinator | PolicyFaultKind | 'scale' | 'resizeGroup' | 'nodeError' | 'measureSpeed'
+>;
 
 export function startFaults(world: World): void {
   const { scenario, time } = world;
@@ -54,6 +57,7 @@ function nextFault(world: World, nodeErrors: ErrorCode[]): void {
     else if (kind === 'resizeGroup') resizeGroup(world);
     else if (kind === 'nodeError') failTrainer(world, victims, nodeErrors);
     else if (kind === 'measureSpeed') measureSpeeds(world, victims);
+    else if (isPolicyFault(kind)) world.policyFaults.inject(kind);
     else if (isOfCoordinator(kind)) injectCoordinatorFault(world, kind);
     else if (victims.length > 0) injectTrainerFault(world, kind, world.chance('faults').pick(victims));
     nextFault(world, nodeErrors);

@@ -67,7 +67,7 @@ export class Housekeeping {
     const [newest] = whole;
     const file = newest && this.#read(newest.digest, 'the newest restore point');
     const checkpoint = file ? decodeCheckpoint(Buffer.from(file).toString(), 'simulated').checkpoint : null;
-    return { checkpoint, restorePoints: whole, badSamples: [], damaged };
+    return { checkpoint, restorePoints: whole, badSamples: this.#owner.badSamples, damaged };
   }
 
   /** Waits for pending checkpoint writes, then resumes from the newest restore point. */

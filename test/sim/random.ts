@@ -18,6 +18,7 @@ const purposes = {
   uploads: 12,
   idling: 13,
   nodes: 14,
+  devices: 15,
 } as const;
 
 export type Purpose = keyof typeof purposes;

@@ -27,11 +27,15 @@ export const faultKinds = [
 ] as const;
 /** Faults of jobs whose trainers have nats-servers of their own. */
 const meshFaultKinds = ['killServer', 'cutRoute', 'loseNode'] as const;
+/** Faults of GPUs and objects. An abort inside TensorFlow is a `kill`. */
+const policyFaultKinds = ['hang', 'longCompile', 'badNodes', 'otherDriver', 'denyPrefix'] as const;
+export type PolicyFaultKind = (typeof policyFaultKinds)[number];
 export type FaultKind =
   | (typeof faultKinds | typeof meshFaultKinds)[number]
   | 'resizeGroup'
   | 'nodeError'
-  | 'measureSpeed';
+  | 'measureSpeed'
+  | PolicyFaultKind;
 
 /** A range of milliseconds, both ends included. */
 export type Range = readonly [least: number, most: number];
@@ -123,7 +127,8 @@ export function scenarioOf(seed: number): Scenario {
     fileless: chance.pick([0, 0, 0.3]),
     preparing: [0, chance.pick([10, 300, 3000])],
   };
-  return withBadNodes(withIdling(withMesh(withSharing(chance.happens(0.2) ? withLongSteps(drawn) : drawn))));
+  const paced = chance.happens(0.2) ? withLongSteps(drawn) : drawn;
+  return withPolicyFaults(withBadNodes(withIdling(withMesh(withSharing(paced)))));
 }
 
 function localStepsOf(seed: number): number[] {
@@ -166,6 +171,15 @@ function withIdling(drawn: Scenario): Scenario {
 function withBadNodes(drawn: Scenario): Scenario {
   if (!seededRandom(drawn.seed, 'nodes').happens(0.3)) return drawn;
   return { ...drawn, faults: [...drawn.faults, 'nodeError', 'measureSpeed', 'measureSpeed'] };
+}
+
+function withPolicyFaults(drawn: Scenario): Scenario {
+  if (!seededRandom(drawn.seed, 'devices').happens(0.25)) return drawn;
+  return { ...drawn, plan: { ...drawn.plan, maxBadSamples: 1 }, faults: [...drawn.faults, ...policyFaultKinds] };
+}
+
+export function isPolicyFault(kind: FaultKind): kind is PolicyFaultKind {
+  return policyFaultKinds.some((one) => one === kind);
 }
 
 /** Uses steps long enough to appear in heartbeats, and mostly membership changes that can wait for a step boundary. */

@@ -10,6 +10,7 @@ import { FrameNetwork } from './frame-network.ts';
 import { InvariantViolation, Journal } from './journal.ts';
 import { Launcher } from './launcher.ts';
 import { Machines } from './machines.ts';
+import { PolicyFaults } from './policy-faults.ts';
 import { type SeededRandom, seededRandom } from './random.ts';
 import { faultFree, type Scenario, scenarioOf } from './scenario.ts';
 import { VirtualTime } from './virtual-time.ts';
@@ -51,6 +52,11 @@ export async function simulate(seed: number, { print }: RunOptions = {}): Promis
   };
 }
 
+/** Runs a scenario with scripted faults. `script` runs after every event, and ends the run by returning true. */
+export function playScript(scenario: Scenario, script: (world: World) => boolean): ReturnType<typeof play> {
+  return play(newWorld(scenario, { print: null, expected: null }), script);
+}
+
 interface Setting {
   readonly print: ((line: string) => void) | null;
   /** The fault-free run's state digests by step. */
@@ -74,29 +80,33 @@ function newWorld(scenario: Scenario, { print, expected }: Setting): World {
     trainers: new Map(),
     draw: (purpose, [least, most]) => chance(purpose).between(least, most),
     clockRate: () => 1 + chance('clocks').between(-scenario.drift, scenario.drift) / 100,
-  } as Omit<World, 'checks' | 'frames' | 'machines' | 'launcher' | 'coordinator'> as World;
+  } as Omit<World, 'checks' | 'frames' | 'machines' | 'policyFaults' | 'launcher' | 'coordinator'> as World;
   return Object.assign(world, {
     checks: new Checks(world, expected),
     frames: new FrameNetwork(world),
     machines: new Machines(world),
+    policyFaults: new PolicyFaults(world),
     launcher: new Launcher(world),
     coordinator: new CoordinatorProcess(world),
   });
 }
 
-async function play(world: World): Promise<{ readonly world: World; readonly failure: string | null }> {
+async function play(
+  world: World,
+  script?: (world: World) => boolean,
+): Promise<{ readonly world: World; readonly failure: string | null }> {
   const { time, scenario, coordinator, launcher } = world;
   const until = scenario.quietAt + recoveryMax + workOf(scenario);
   coordinator.start();
   launcher.fill(0);
   startFaults(world);
   try {
-    while (!isOver(coordinator.state)) {
+    while (!isOver(coordinator.state) && !script?.(world)) {
       if (!time.step()) throw new InvariantViolation('deadlock: no events are pending, and the job has not finished');
       // A tick comes after all promise callbacks, so the trainers' loops have run as far as they can.
       await new Promise(process.nextTick);
-      if (time.now > until)
-        throw new InvariantViolation(`not finished after ${until / 1000} s: ${coordinator.state.reason}`);
+      if (time.now > until + world.policyFaults.delayMilliseconds)
+        throw new InvariantViolation(`not finished after ${time.now / 1000} s: ${coordinator.state.reason}`);
     }
     return { world, failure: null };
   } catch (thrown) {

@@ -13,7 +13,7 @@ const retryMilliseconds = 200;
 export function simulatedLink(rank: TrainerProcess, inbox: Inbox): TrainerLink {
   const { world } = rank;
   const { disk, checks, scenario } = world;
-  const board = progressBoard(newBoardBuffer());
+  const board = progressBoard(newBoardBuffer(), () => 1 + world.time.now);
   return {
     board,
     async nextDirective() {
@@ -30,7 +30,7 @@ export function simulatedLink(rank: TrainerProcess, inbox: Inbox): TrainerLink {
     async interruptible(work) {
       const result = await inbox.interruptible(work);
       // The update takes time, in which a newer directive may arrive without canceling it.
-      if (board.phase() === 'exchange') await rank.work(scenario.apply);
+      if (board.phase() === 'exchange') await rank.compute(scenario.apply);
       return result;
     },
     fail: (error) => rank.fail(error),

@@ -2,14 +2,17 @@
 // be killed, paused and resumed, asked to leave, and partitioned. Messages are queued while it is paused.
 
 import assert from 'node:assert/strict';
-import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { aReady } from '@thaw/coordinator/testing/builders.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
+import { heartbeat } from '@thaw/trainer/comms/heartbeat.ts';
 import { createInbox } from '@thaw/trainer/comms/inbox.ts';
+import { resourceLedger } from '@thaw/trainer/comms/resource-ledger.ts';
 import { createSession, type Session } from '@thaw/trainer/comms/session.ts';
+import { SkippedSamples } from '@thaw/trainer/data/skipped-samples.ts';
 import { followDirectives, type TrainerLink } from '@thaw/trainer/train/trainer.ts';
 import { SimulatedCollective } from './collective.ts';
 import { Connection } from './connection.ts';
@@ -64,6 +67,10 @@ export class TrainerProcess implements Identity {
   haltedIn = 0;
   /** The current slowdown factor. */
   slowness = 1;
+  /** The fault of the next GPU call: a hang, or a compilation of this many milliseconds. */
+  nextCall: 'hang' | number | null = null;
+  #isHung = false;
+  readonly skipped = new SkippedSamples();
 
   constructor(world: World, identity: Identity) {
     this.world = world;
@@ -90,7 +97,7 @@ export class TrainerProcess implements Identity {
         },
         syncPoint: (syncPoint) => this.#inbox.receive({ kind: 'syncPoint', syncPoint }),
         chunks: (chunks) => this.#inbox.receive({ kind: 'chunks', chunks }),
-        fatal: (error) => this.fail(error),
+        fatal: (error) => (error.code === 'TrainerHung' ? this.#killAsHung() : this.fail(error)),
       },
     );
     this.#connection = new Connection(this, this.#session);
@@ -108,15 +115,18 @@ export class TrainerProcess implements Identity {
   async #main(): Promise<void> {
     const { world, incarnation, link } = this;
     await this.#inbox.welcome();
+    const fault = world.policyFaults.atStart.shift();
+    if (fault === 'noGpu') throw new ThawError('EngineUnavailable', 'TensorFlow sees no GPU');
     await this.work(world.scenario.probe);
     link.board.enter('idle');
-    this.send({ ready: aReady() });
+    this.send({ ready: aReady(fault === 'otherDriver' ? { probeDigest: 'other' } : {}) });
     const { client } = this.collective;
     let samples = 0;
     await followDirectives({
       incarnation,
       link,
       stages: this.state,
+      skipped: this.skipped,
       workload: simulatedWorkload(this),
       collective: {
         ...client,
@@ -155,6 +165,28 @@ export class TrainerProcess implements Identity {
   /** Takes a random time in the range, and longer while the process is slow. */
   work(range: Range): Promise<void> {
     return this.sleep(this.world.draw('pace', range) * this.slowness);
+  }
+
+  /** Like work(), for a call to the GPU. */
+  async compute(range: Range): Promise<void> {
+    const [{ board }, fault] = [this.link, this.nextCall];
+    this.nextCall = null;
+    board.beginDeviceCall();
+    if (fault === 'hang') {
+      this.#isHung = true;
+      await new Promise(() => undefined);
+    } else if (fault !== null) {
+      board.setCompiling(true);
+      await this.sleep(fault);
+      board.setCompiling(false);
+    }
+    await this.work(range);
+    board.endDeviceCall();
+  }
+
+  #killAsHung(): void {
+    if (!this.#isHung) throw new InvariantViolation(`${this.name} is healthy, but was killed as hung`);
+    this.kill(true);
   }
 
   after(milliseconds: number, happen: () => void): void {
@@ -257,8 +289,13 @@ export class TrainerProcess implements Identity {
   #beatLater(): void {
     this.after(heartbeatMilliseconds, () => {
       const { board } = this.link;
-      const [step, phase, ticks] = [board.get('step'), board.phase(), board.get('ticks')];
-      if (this.#session.connected()) this.send({ heartbeat: { step, phase, ticks, waitingFor: this.#waitingFor() } });
+      const facts = {
+        waitingFor: this.#waitingFor(),
+        bucketProblem: null,
+        revision: this.newestRevision,
+        resourceSeconds: resourceLedger(board).seconds(),
+      };
+      if (this.#session.connected()) this.send({ heartbeat: heartbeat(board, facts) });
       this.#beatLater();
     });
   }

@@ -21,7 +21,8 @@ export function simulatedWorkload(rank: TrainerProcess): Workload {
     cached: () => [],
     prepare: async () => undefined,
     async make(step, shard) {
-      await rank.work(world.scenario.compute);
+      await rank.compute(world.scenario.compute);
+      readSample(rank, (step - directive.epochFirstStep) * world.scenario.plan.shards + shard, directive.epoch);
       const at = { step, shard, startsEpoch: step === directive.epochFirstStep };
       return { shard, batch: microBatchAt(at), count: samplesOf(at) };
     },
@@ -40,8 +41,20 @@ export function simulatedWorkload(rank: TrainerProcess): Workload {
       await open(wholeModel.layout);
       return rankBlocks(rank, membership);
     },
+    forgetBadSamples: () => undefined,
     featureWork: () => ({}),
   };
+}
+
+/** Each micro-batch has one sample in a bucket. It has no gradient, so the weights stay comparable when it is skipped. */
+function readSample(trainer: TrainerProcess, index: number, epoch: number): void {
+  const { world, skipped } = trainer;
+  const sample = { set: 'train', index } as const;
+  if (world.policyFaults.isDenied(index) && !skipped.has(sample)) {
+    skipped.add('train', [index]);
+    trainer.send({ badSamples: { samples: [{ split: 'train', id: `${index}.mp4`, reason: 'denied', index }] } });
+  }
+  if (skipped.has(sample)) world.checks.skipping(trainer, index, epoch);
 }
 
 /** The scores depend only on the seed and the candidate. */
@@ -79,6 +92,7 @@ function simulatedExtractor(trainer: TrainerProcess, chunks: number): ChunkExtra
     async extract(chunk) {
       if (features.has(chunk)) return;
       world.checks.extracting(trainer, chunk);
+      if (trainer.nextCall !== null) await trainer.compute([0, 0]);
       await link.interruptible(trainer.work(world.scenario.preparing));
       link.board.tick();
       computed.push(chunk);
@@ -102,7 +116,7 @@ async function evaluateParts(
   for (const [part, owner] of work.partOwners.entries()) {
     if (owner !== member) continue;
     link.check(revision);
-    await rank.work(world.scenario.compute);
+    await rank.compute(world.scenario.compute);
     link.board.tick();
     found.push(evaluatedPart(rank, work, part));
   }
@@ -129,7 +143,7 @@ async function rankBlocks(rank: TrainerProcess, membership: Membership) {
   for (const [number, shard] of ownedShards(membership).entries()) {
     link.check(membership.revision);
     link.board.enter('compute');
-    await rank.work(world.scenario.compute);
+    await rank.compute(world.scenario.compute);
     link.board.tick();
     const { gradient, loss } = state.gradients(wholeModel, { step: 1, shard }, client.gradientAt(number));
     const count = samplesOf({ step: 1, shard });

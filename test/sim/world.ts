@@ -7,6 +7,7 @@ import type { FrameNetwork } from './frame-network.ts';
 import type { Journal } from './journal.ts';
 import type { Launcher } from './launcher.ts';
 import type { Machines } from './machines.ts';
+import type { PolicyFaults } from './policy-faults.ts';
 import type { Purpose, SeededRandom } from './random.ts';
 import type { Range, Scenario } from './scenario.ts';
 import type { TrainerProcess } from './trainer-process.ts';
@@ -20,6 +21,7 @@ export interface World {
   readonly checks: Checks;
   readonly frames: FrameNetwork;
   readonly machines: Machines;
+  readonly policyFaults: PolicyFaults;
   readonly launcher: Launcher;
   readonly coordinator: CoordinatorProcess;
   /** Live trainers, by incarnation. */
