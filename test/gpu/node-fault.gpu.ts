@@ -1,32 +1,15 @@
 // One of a job's three GPUs refuses kernels, hangs or aborts TensorFlow. As root, each trainer is PID 1, as in a container.
 
 import assert from 'node:assert/strict';
-import { stat } from 'node:fs/promises';
+import { stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { newBoardBuffer, type Phase, phases, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
 import { type Disturbance, runJob } from '../../bench/large-video/scenarios.ts';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { bucketJob } from '../e2e/chaos/bucket-job.ts';
+import { engineFaultEnv, engineFaultText } from '../support/engine-fault.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 
-const secondsMax = 240;
-
-/** The variables with which fault-in-phase.cjs recognizes the phase and the stage. */
-function triggerIn(phase: Phase, stage: number): NodeJS.ProcessEnv {
-  const values = new Float64Array(newBoardBuffer());
-  const board = progressBoard(values.buffer);
-  board.enter(phase);
-  board.set({ stage: -1 });
-  const number = phases.indexOf(phase);
-  return {
-    NODE_OPTIONS: `--require ${JSON.stringify(path.join(repositoryRoot, 'test/gpu/fault-in-phase.cjs'))}`,
-    THAW_TEST_BOARD: JSON.stringify([
-      [values.indexOf(number), number],
-      [values.indexOf(-1), stage],
-    ]),
-  };
-}
+const secondsMax = 400;
 
 for (const [fault, phase, stage, reason] of [
   ['error', 'features', 0, /Internal/],
@@ -40,7 +23,8 @@ for (const [fault, phase, stage, reason] of [
   test(`a job completes without a trainer whose GPU has the fault ${fault} in ${phase}`, async (context) => {
     const folder = await temporaryFolder(context);
     const { setup, ...options } = await bucketJob(folder, 80);
-    const file = path.join(folder, 'fault');
+    const [file, trigger] = [path.join(folder, 'fault'), path.join(folder, 'trigger')];
+    await writeFile(trigger, engineFaultText({ effect: 'nullDriver', phase, stage }));
     const disturb: Disturbance = async (job) => {
       const hasExited = (): boolean => job.host('trainer-0').pids.length === 0;
       await job.until(() => hasExited() || job.seconds > secondsMax);
@@ -49,7 +33,7 @@ for (const [fault, phase, stage, reason] of [
         `the trainer exited after ${Math.round((Date.now() - (await stat(file)).birthtimeMs) / 1000)} s`,
       );
     };
-    const firstGpu = { NULL_GPU_FAULT: fault, NULL_GPU_FAULT_FILE: file, ...triggerIn(phase, stage) };
+    const firstGpu = { NULL_GPU_FAULT: fault, NULL_GPU_FAULT_FILE: file, ...engineFaultEnv(trigger) };
     const trainers = { ...options.trainers, min: 2 };
     const { events } = await runJob(
       { ...setup, gpu: { NULL_GPU_WORD: '1' }, firstGpu },

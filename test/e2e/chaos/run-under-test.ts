@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { engineFaultEnv } from '../../support/engine-fault.ts';
 import { ownCache } from '../../support/own-cache.ts';
 import { mountSmallDisk, type SmallDisk } from '../../support/small-disk.ts';
 import { type StepLog, stepLog } from '../../support/step-log.ts';
@@ -44,6 +45,7 @@ export class RunUnderTest {
   readonly #root: string;
   readonly out: string;
   readonly cache: string;
+  readonly engineFaultFile: string;
   readonly steps: StepLog;
   readonly #options: RunOptions;
   readonly #disks: (SmallDisk | null)[] = [];
@@ -58,6 +60,7 @@ export class RunUnderTest {
     this.#root = path.join(options.folder, options.name);
     this.out = path.join(this.#root, 'output-disk', 'out');
     this.cache = path.join(this.#root, 'cache-disk', 'cache');
+    this.engineFaultFile = path.join(this.#root, 'engine-fault');
     this.steps = stepLog(resultFiles(this.out).logs);
   }
 
@@ -78,11 +81,14 @@ export class RunUnderTest {
     this.#isEnded = false;
     const through = this.#options.ownNetwork ? ownNetwork : [];
     const nodeNames = `--require ${JSON.stringify(path.join(repositoryRoot, 'test/e2e/chaos/node-names.cjs'))}`;
+    const faults = engineFaultEnv(this.engineFaultFile);
+    const preloads = [faults.NODE_OPTIONS, this.#options.hasNodes && nodeNames, this.#options.env?.NODE_OPTIONS];
     const env = {
       ...this.#options.env,
       THAW_CACHE: this.cache,
       THAW_LOG_LEVEL: 'debug',
-      ...(this.#options.hasNodes && { NODE_OPTIONS: `${nodeNames} ${this.#options.env?.NODE_OPTIONS ?? ''}` }),
+      ...faults,
+      NODE_OPTIONS: preloads.filter(Boolean).join(' '),
     };
     this.#processes.push(await startThaw(['run', ...args, '--json'], { cwd: this.#options.folder, env, through }));
   }

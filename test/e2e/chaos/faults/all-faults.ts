@@ -1,6 +1,7 @@
 // Lists all faults, and finds those that this machine and user can inject.
 
 import type { Fault } from '../fault.ts';
+import { engineFaults } from './engine.ts';
 import { fullCache, fullOutput } from './full-disk.ts';
 import { lateLink } from './late-link.ts';
 import { cutLink, cutRoute, lossyLink, slowNetwork } from './links.ts';
@@ -27,6 +28,7 @@ const allFaults: readonly Fault[] = [
   ...[killCoordinator, stopCoordinator, killBroker, stopBroker],
   ...[killServer, stopServer, cutRoute, loseNode],
   ...[cutLink, lossyLink, lateLink, slowNetwork, memoryLimit, fullOutput, fullCache],
+  ...engineFaults,
 ];
 
 /** Lists the faults in a fixed order, so a seed selects the same faults on machines with equal capabilities. */
