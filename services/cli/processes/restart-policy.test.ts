@@ -40,18 +40,30 @@ const cases: readonly Case[] = [
   { what: 'killed for the third time', ending: { deaths: 2 }, verdict: restart(2000, 3) },
   { what: 'killed for the fourth time', ending: { deaths: 3 }, verdict: restart(4000, 4) },
   { what: 'killed for the fifth time', ending: { deaths: 4 }, verdict: restart(8000, 5) },
-  { what: 'killed after five restarts', ending: { deaths: 5 }, verdict: end(5) },
+  { what: 'killed after five restarts', ending: { deaths: 5 }, verdict: giveUp },
+  {
+    what: 'killed after five restarts, leaving too few trainers',
+    ending: { deaths: 5 },
+    circumstances: { min: 2 },
+    verdict: end(5),
+  },
+  {
+    what: 'killed after five restarts before training started',
+    ending: { deaths: 5 },
+    circumstances: { isTraining: false },
+    verdict: end(5),
+  },
   { what: 'that could not be started', ending: { exit: { code: null, signal: null } }, verdict: restart(0, 1) },
   { what: 'that crashed without an error message', ending: { exit: failed }, verdict: restart(0, 1) },
   {
     what: 'killed before it was ready, after five restarts',
     ending: { readyMilliseconds: null, deaths: 5 },
-    verdict: end(5),
+    verdict: giveUp,
   },
   {
     what: 'killed within 30 s of being ready, after five restarts',
     ending: { readyMilliseconds: 29_999, deaths: 5 },
-    verdict: end(5),
+    verdict: giveUp,
   },
   {
     what: 'killed after being ready for 30 s, despite five restarts',

@@ -382,10 +382,7 @@ describe('a trainer that hangs', () => {
       mock.timers.tick(250);
     }
     await settled();
-    assert.ok(
-      journal.some((line) => line.startsWith('refuse 0')),
-      'the refusal ends its process',
-    );
+    assert.ok(journal.includes('refuse TrainerHung'), 'the refusal ends its process');
     const lost = saved.flatMap(({ outbox }) => outbox).find(({ entry }) => entry.kind === 'trainerLost');
     assert.ok(lost?.entry.kind === 'trainerLost');
     assert.match(lost.entry.reason, /^TrainerHung: hung in compute: no progress for 60 s/);

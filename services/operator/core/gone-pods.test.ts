@@ -177,6 +177,7 @@ it('a pod on an unresponsive node is reported as NodeLost', () => {
     {
       name: 'digits-0a1b2-coordinator-z',
       role: 'coordinator',
+      node: 'node-7',
       at: now,
       exitedSoonAfterStart: false,
       isOverLimit: false,

@@ -41,3 +41,13 @@ export function sameFaults(
 ): readonly NodeFault[] {
   return faults.filter((fault) => fault.code === code && fault.position === position);
 }
+
+/** Like sameFaults(), but ignores the progress of the extraction pass, whose last chunks arrive while trainers fail. */
+export function faultsSinceCheckpoint({ faults = [] }: JobState, latest: NodeFault): readonly NodeFault[] {
+  const stepOf = ({ position }: NodeFault): number => Number.parseInt(position, 10);
+  return faults.filter((fault) => fault.code === latest.code && stepOf(fault) === stepOf(latest));
+}
+
+export function countFailed(faults: readonly NodeFault[]): number {
+  return faults.flatMap(({ trainer, failedTrainers = [trainer] }) => failedTrainers).length;
+}

@@ -5,7 +5,7 @@ import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { isTraining, wantedNow } from '../membership/choose-members.ts';
 import type { Member, NodeFault } from '../state/member.ts';
 import type { JobState } from '../state/state.ts';
-import { faultsMax, nodeFaultOf, sameFaults, withFault } from './node-faults.ts';
+import { countFailed, faultsMax, faultsSinceCheckpoint, nodeFaultOf, sameFaults, withFault } from './node-faults.ts';
 
 export type Action = 'retry' | 'wait' | 'replace' | 'skip' | 'fail';
 
@@ -124,8 +124,8 @@ function isFatalLocally(state: JobState, fault: NodeFault): boolean {
  * are not members yet, and so the failed trainers are compared with the requested number.
  */
 function isFatalOnCluster(state: JobState, fault: NodeFault): boolean {
-  const faults = sameFaults(withFault(state, fault), fault);
-  const nodes = new Set(faults.map(({ node }) => node));
+  const recorded = withFault(state, fault);
+  const nodes = new Set(sameFaults(recorded, fault).map(({ node }) => node));
   const candidates = state.members.filter(
     ({ incarnation, ready, node = '' }) => incarnation !== fault.incarnation && (ready || !nodes.has(node)),
   );
@@ -134,9 +134,9 @@ function isFatalOnCluster(state: JobState, fault: NodeFault): boolean {
   // An autoscaler would supply untried nodes forever.
   if (nodes.size >= faultsMax) return true;
   if (candidates.length >= state.plan.trainersMin) return false;
-  const { length: failed } = faults.flatMap(({ trainer, failedTrainers = [trainer] }) => failedTrainers);
   // A single node gets one replacement, which may start elsewhere.
-  return nodes.size > 1 ? failed >= wantedNow(state) : failed > wantedNow(state);
+  if (nodes.size === 1) return countFailed([fault]) > wantedNow(state);
+  return countFailed(faultsSinceCheckpoint(recorded, fault)) >= wantedNow(state);
 }
 
 /** How long a slow trainer stays idle before it is measured again. Each measurement delays some steps, so the time doubles. */
