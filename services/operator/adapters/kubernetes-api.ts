@@ -45,7 +45,7 @@ export interface KubernetesApi {
   patchByName<T>(path: string, body: unknown): Promise<T>;
   replace<T>(path: string, body: unknown): Promise<T>;
   /** Deletes the object, if it exists. `uid` is a precondition that protects a newer object with the same name. */
-  remove(path: string, options?: { readonly uid?: string }): Promise<void>;
+  remove(path: string, options?: { readonly uid?: string; readonly gracePeriodSeconds?: number }): Promise<void>;
   /** Streams a response body until `signal` aborts. */
   stream(path: string, signal: AbortSignal): Promise<AsyncIterable<Buffer | string>>;
 }
@@ -102,8 +102,8 @@ export function kubernetesApi(config: KubeConfig, budget: RequestBudget): Kubern
     patchByName: async <T>(path: string, body: unknown) =>
       (await requestJson('PATCH', path, { body, contentType: 'application/strategic-merge-patch+json' })) as T,
     replace: async <T>(path: string, body: unknown) => (await requestJson('PUT', path, { body })) as T,
-    async remove(path, { uid } = {}) {
-      const body = { propagationPolicy: 'Background', ...(uid !== undefined && { preconditions: { uid } }) };
+    async remove(path, { uid, ...grace } = {}) {
+      const body = { propagationPolicy: 'Background', ...grace, ...(uid !== undefined && { preconditions: { uid } }) };
       await unlessMissing(requestJson('DELETE', path, { body }));
     },
     async stream(path, signal) {

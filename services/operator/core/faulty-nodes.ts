@@ -4,12 +4,12 @@
 import { annotations } from '@thaw/cluster/names.ts';
 import type { TrainerFault__Output } from '@thaw/proto/gen/thaw/v1/TrainerFault.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
-import { type Facts, type FaultyNodes, isRecent, type PodFacts, type Problem, podsOf } from './facts.ts';
+import { type Facts, type FaultyNodes, type GonePod, isRecent, type PodFacts, type Problem, podsOf } from './facts.ts';
 
 export interface Relocation {
   readonly nodes: FaultyNodes;
   /** The pods to delete once their ReplicaSet avoids exactly `nodes.avoided`. */
-  readonly pods: readonly Pick<PodFacts, 'name' | 'node' | 'replicaSet'>[];
+  readonly pods: readonly (PodFacts | GonePod)[];
 }
 
 /** How long a pod waits for another node. While the job trains on other nodes, an autoscaler gets time to add one. */

@@ -120,5 +120,9 @@ async function relocateTrainers(
   for (const owner of new Set(pods.flatMap(({ replicaSet }) => replicaSet ?? [])))
     await api.patch(pathOf('ReplicaSet', namespace, owner), { spec: { template } });
   await patchDeployment({ metadata: faultyNodesMetadata(nodes) });
-  for (const pod of pods) await api.remove(pathOf('Pod', namespace, pod.name));
+  for (const pod of pods) {
+    // A container that is just restarting misses SIGTERM. It would rejoin, and displace its replacement.
+    const mayHoldState = 'isReady' in pod && pod.isReady;
+    await api.remove(pathOf('Pod', namespace, pod.name), mayHoldState ? {} : { gracePeriodSeconds: 1 });
+  }
 }

@@ -71,3 +71,17 @@ it('an operator with the role of 0.4.0 leaves the pod in place, and logs a warni
   observe();
   assert.deepEqual([await apply(avoiding), warnings.length], [['patch ReplicaSet'], 1]);
 });
+
+it('a faulty pod gets its grace period only while it trains', async (context) => {
+  const { api, apply, observe } = aCluster();
+  const remove = context.mock.method(api, 'remove');
+  await apply(avoiding);
+  observe();
+  await apply({
+    relocation: { ...avoiding.relocation, pods: [true, false].map((isReady) => aPod('trainer', { isReady })) },
+  });
+  assert.deepEqual(
+    remove.mock.calls.map((call) => call.arguments[1]),
+    [{}, { gracePeriodSeconds: 1 }],
+  );
+});
