@@ -156,3 +156,13 @@ test('the feature cache records compute time separately from read time', async (
   await next.atEarly.fill(0);
   assert.deepEqual(next.counts.costs.get(early.key)?.fromInput, { seconds: 8 / 4, rows: 1 });
 });
+
+test('after samples have recovered, a bad row is read again, whether it was cached or read ahead', async (context) => {
+  for (const isCached of [true, false]) {
+    const { atEarly, store, loaded } = (await aMachine(context)).aTrainer({ bad: 5 });
+    await (isCached ? atEarly.epoch(4, 5) : atEarly.source.prepare(refs(4), () => refs(5, 6, 7)));
+    store.memory.dropBadRows();
+    await atEarly.source.prepare(refs(5));
+    assert.deepEqual(loaded, [isCached ? '4,5' : '4,5,6,7', '5']);
+  }
+});
