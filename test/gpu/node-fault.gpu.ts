@@ -43,6 +43,7 @@ for (const [fault, phase, stage, reason] of [
     assert.deepEqual(
       lost.map(({ trainer }) => trainer),
       ['trainer-0'],
+      JSON.stringify(lost),
     );
     assert.match(lost[0]?.reason ?? '', reason);
   });

@@ -97,7 +97,13 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
 
   it('a compilation may take half an hour, and does not lengthen later timeouts', () => {
     assert.match(watched(2000, () => ({ phase: 'loading', deviceCall: 1 })).join(), /^1800 s: hung/);
-    const work = (second: number) => ({ phase: second < 1700 ? 'loading' : 'apply', deviceCall: 1 });
+    const probing = (second: number) => ({
+      phase: 'loading',
+      deviceCall: 1,
+      isCompiling: true,
+      ticks: Math.ceil(second / 600),
+    });
+    const work = (second: number) => (second < 1700 ? probing(second) : { phase: 'apply', deviceCall: 3 });
     assert.match(watched(2000, work).join(), /^1760 s: hung/);
     assert.deepEqual(
       watched(10_000, () => ({ phase: 'loading' })),

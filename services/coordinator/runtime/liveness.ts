@@ -26,6 +26,7 @@ export interface Work {
   readonly waitingFor: string;
   /** Identifies the GPU call in progress, if any. */
   readonly deviceCall?: number | undefined;
+  readonly isCompiling?: boolean | undefined;
   readonly awaitsInput?: boolean | undefined;
 }
 
@@ -58,6 +59,8 @@ interface Activity {
   slowestTickMilliseconds: number;
   /** When the current GPU call was first reported. */
   calledAt: number;
+  /** Excludes compilations, unlike the ticks of the determinism check. */
+  slowestCallMilliseconds: number;
 }
 
 export function createLiveness(): Liveness {
@@ -113,6 +116,7 @@ function newActivity(now: number): Activity {
     tickedAt: null,
     slowestTickMilliseconds: 0,
     calledAt: now,
+    slowestCallMilliseconds: 0,
   };
 }
 
@@ -128,10 +132,7 @@ function noteWork(activity: Activity, work: Work, now: number): void {
   const before = activity.work;
   activity.work = work;
   noteTicks(activity, { before, work, now });
-  if (before?.deviceCall !== work.deviceCall || before?.phase !== work.phase) {
-    if (before?.deviceCall && before.phase !== 'loading') noteTick(activity, now - activity.calledAt);
-    activity.calledAt = now;
-  }
+  noteCalls(activity, { before, work, now });
   const samePhase = before !== null && before.phase === work.phase && isExpectedToTick(before);
   if (samePhase && isExpectedToTick(work) && before.ticks === work.ticks) return;
   if (samePhase && before.ticks !== work.ticks) noteTick(activity, now - activity.movedAt);
@@ -149,6 +150,22 @@ function noteTicks(
     if (activity.tickedAt !== null && !isExpectedToTick(before)) noteTick(activity, now - activity.tickedAt);
     activity.tickedAt = now;
   }
+}
+
+function noteCalls(
+  activity: Activity,
+  { before, work, now }: { readonly before: Work | null; readonly work: Work; readonly now: number },
+): void {
+  if (
+    before &&
+    before.deviceCall === work.deviceCall &&
+    before.phase === work.phase &&
+    before.isCompiling === work.isCompiling
+  )
+    return;
+  if (before?.deviceCall && !before.isCompiling)
+    activity.slowestCallMilliseconds = Math.max(activity.slowestCallMilliseconds, now - activity.calledAt);
+  activity.calledAt = now;
 }
 
 function noteTick(activity: Activity, milliseconds: number): void {
@@ -173,18 +190,19 @@ function lossOf(activity: Activity, now: number): Omit<Loss, 'incarnation'> | nu
 }
 
 function stallOf(
-  { movedAt, calledAt, slowestTickMilliseconds }: Activity,
+  { movedAt, calledAt, slowestTickMilliseconds, slowestCallMilliseconds }: Activity,
   work: Work,
   now: number,
 ): Omit<Loss, 'incarnation'> | null {
   const { phase, deviceCall, awaitsInput } = work;
   const seconds = phase === 'loading' ? hangTimeout.loadingSeconds : hangTimeout.seconds;
-  const timeout = Math.max(1000 * seconds, hangTimeout.slowestTimes * slowestTickMilliseconds);
+  const timeout = (slowest: number): number => Math.max(1000 * seconds, hangTimeout.slowestTimes * slowest);
   const since = (time: number): string => `${Math.round((now - time) / 1000)} s`;
   // A GPU call waits for neither peers nor data, so it has a limit in every phase.
-  if (deviceCall && now - calledAt >= timeout)
+  if (deviceCall && now - calledAt >= timeout(slowestCallMilliseconds))
     return { reason: `hung in ${phase}: the GPU has not responded for ${since(calledAt)}`, isHung: true };
-  if (!isExpectedToTick(work) || now - movedAt < timeout) return null;
+  if (!isExpectedToTick(work) || now - movedAt < timeout(Math.max(slowestTickMilliseconds, slowestCallMilliseconds)))
+    return null;
   // A stalled volume or decoder may recover, so the others only take over the trainer's work.
   if (awaitsInput) return { reason: `stalled in ${phase}: no data for ${since(movedAt)}`, isHung: false };
   return { reason: `hung in ${phase}: no progress for ${since(movedAt)}`, isHung: true };

@@ -24,6 +24,7 @@ export function heartbeat(board: ProgressBoard, { waitingFor, bucketProblem, rev
     ticks: board.get('ticks'),
     waitingFor,
     ...(deviceCall > 0 && { deviceCall }),
+    ...(board.isCompiling() && { isCompiling: true }),
     ...(board.isWaiting() && { awaitsInput: true }),
     bucketProblem: bucketProblem ?? '',
     metrics: { loss: board.get('loss'), ...(!Number.isNaN(accuracy) && { accuracy }) },

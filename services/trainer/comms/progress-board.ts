@@ -95,6 +95,7 @@ export interface ProgressBoard {
   endDeviceCall(): void;
   /** Whether the compute thread is in waitFor(). */
   isWaiting(): boolean;
+  isCompiling(): boolean;
   set(values: Partial<Record<BoardField, number>>): void;
   get(field: BoardField): number;
   phase(): Phase;
@@ -135,6 +136,7 @@ export function progressBoard(buffer: SharedArrayBuffer, time = sharedNow): Prog
   return {
     beginDeviceCall: () => addDeviceCalls(1),
     endDeviceCall: () => addDeviceCalls(-1),
+    isCompiling: () => value(at('compiling')) > 0,
     isWaiting: () => value(waitsAt) > 0,
     spendOn: clock.enter,
     activitySeconds: clock.seconds,

@@ -68,10 +68,8 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const { compile, engine: kind, gpus } = context.job.trainers;
   const compiles = compile && hasDevice({ kind, gpus });
   const choice = compiles ? await agreeOnCompileMode({ ...options, ...loader, link, welcome, context }) : null;
-  // A faulty GPU can already block the driver's initialization.
-  if (gpus > 0) link.board.beginDeviceCall();
-  const loaded = { ...loader, ...(await openJobEngine(context, choice?.mode)) };
-  if (gpus > 0) link.board.endDeviceCall();
+  const open = () => openJobEngine(context, choice?.mode);
+  const loaded = { ...loader, ...(await (gpus > 0 ? asFirstDeviceCall(link, open) : open())) };
   const { engine, model } = loaded;
   const loadBlock = unchecked.forChecks(loaded.loadBlock, blockSizeOf(context.graph) * loaded.reader.rowBytes);
   const { engineClass } = engine;
@@ -142,6 +140,16 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
       log.debug({ step, generation: generation.number, seconds: link.board.get('stepSeconds') }, 'step');
     },
   };
+}
+
+/** A faulty GPU can already block the driver's initialization, which may take as long as a compilation. */
+function asFirstDeviceCall<T>({ board }: CommsLink, call: () => Promise<T>): Promise<T> {
+  board.setCompiling(true);
+  board.beginDeviceCall();
+  return call().finally(() => {
+    board.endDeviceCall();
+    board.setCompiling(false);
+  });
 }
 
 function reportBadSamples(

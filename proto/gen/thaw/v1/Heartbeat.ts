@@ -25,9 +25,11 @@ export interface Heartbeat {
   'usage'?: (_thaw_v1_TrainerUsage | null);
   'deviceCall'?: (number | string | Long);
   'awaitsInput'?: (boolean);
+  'isCompiling'?: (boolean);
   '_usage'?: "usage";
   '_deviceCall'?: "deviceCall";
   '_awaitsInput'?: "awaitsInput";
+  '_isCompiling'?: "isCompiling";
 }
 
 export interface Heartbeat__Output {
@@ -52,7 +54,9 @@ export interface Heartbeat__Output {
   'usage'?: (_thaw_v1_TrainerUsage__Output | null);
   'deviceCall'?: (number);
   'awaitsInput'?: (boolean);
+  'isCompiling'?: (boolean);
   '_usage'?: "usage";
   '_deviceCall'?: "deviceCall";
   '_awaitsInput'?: "awaitsInput";
+  '_isCompiling'?: "isCompiling";
 }

@@ -45,7 +45,7 @@ export const failureRules: readonly Rule[] = [
     codes: ['TrainerHung'],
     action: 'replace',
     response:
-      `The trainer is killed after ${hangTimeout.seconds} s without progress, or ${hangTimeout.slowestTimes} times its slowest batch if that is longer. ` +
+      `The trainer is killed after ${hangTimeout.seconds} s without progress, or ${hangTimeout.slowestTimes} times its slowest batch or GPU call if that is longer. ` +
       `While it loads or compiles, a GPU call may take ${hangTimeout.loadingSeconds / 60} minutes.`,
     limit: 'As in the next row. A local run restarts the trainer, and fails if a trainer that it needs hangs again.',
   },
