@@ -9,6 +9,8 @@ import { bucketJob } from '../e2e/chaos/bucket-job.ts';
 import { engineFaultEnv, engineFaultText } from '../support/engine-fault.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 
+// An idle trainer would never meet its fault.
+process.env.THAW_USE_ALL_TRAINERS = '1';
 const secondsMax = 400;
 
 for (const [fault, phase, stage, reason] of [
