@@ -279,10 +279,8 @@ function ownersOf({ plan, generation }: JobState, split: EvaluatedSplit): readon
 }
 
 /** Reissues the same work to a new generation and drops the partial results. */
-export function reissueWork(state: JobState, work: Exclude<Work, { train: unknown }>): Decision {
+export function reissueWork(state: JobState, work: Exclude<Work, { train: unknown } | { kind: 'evaluate' }>): Decision {
   switch (work.kind) {
-    case 'evaluate':
-      return issueDirective(state, { ...work, partOwners: ownersOf(state, work.split) });
     case 'store':
       return issueDirective(state, { ...work, member: 0 });
     case 'rankBlocks':
