@@ -68,7 +68,8 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const { compile, engine: kind, gpus } = context.job.trainers;
   const compiles = compile && hasDevice({ kind, gpus });
   const choice = compiles ? await agreeOnCompileMode({ ...options, ...loader, link, welcome, context }) : null;
-  const loaded = { ...loader, ...(await openJobEngine(context, choice?.mode)) };
+  const open = () => openJobEngine(context, choice?.mode);
+  const loaded = { ...loader, ...(await (gpus > 0 ? asFirstDeviceCall(link, open) : open())) };
   const { engine, model } = loaded;
   const loadBlock = unchecked.forChecks(loaded.loadBlock, blockSizeOf(context.graph) * loaded.reader.rowBytes);
   const { engineClass } = engine;
@@ -91,7 +92,8 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   // The coordinator admits a trainer with an incomplete check only if it has the job's engine class and library versions.
   const adoptsCheck = unchecked.samples.key !== '' && welcome.checkDigests.length > 0 && hasCopies;
   const origin = originOf(adoptsCheck ? welcome.checkDigests : [probe.digest, runtimeDigest], cache);
-  const checked = { ...loaded, loadBlock: unchecked.afterChecks(loaded.loadBlock) };
+  unchecked.endChecks();
+  const checked = { ...loaded, loadBlock: skipped.reloading(loaded.loadBlock) };
   const { features, store, counts } = openFeatures(link, checked, {
     ...options,
     context,
@@ -140,12 +142,24 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   };
 }
 
+/** A faulty GPU can already block the driver's initialization, which may take as long as a compilation. */
+function asFirstDeviceCall<T>({ board }: CommsLink, call: () => Promise<T>): Promise<T> {
+  board.setCompiling(true);
+  board.beginDeviceCall();
+  return call().finally(() => {
+    board.endDeviceCall();
+    board.setCompiling(false);
+  });
+}
+
 function reportBadSamples(
-  bad: readonly UnreadableSample[],
+  found: readonly UnreadableSample[],
   link: CommsLink,
   skipped: SkippedSamples,
   log: Logger,
 ): void {
+  const bad = found.filter(({ set, index }) => index === undefined || !skipped.has({ set, index }));
+  if (bad.length === 0) return;
   for (const { set, id, reason, index } of bad) {
     if (index !== undefined) skipped.add(set, [index]);
     log.warn({ set, id, reason }, 'bad sample');

@@ -195,6 +195,8 @@ export interface DirectiveState {
   /** Number of the directive, never reused within a job. */
   readonly revision: number;
   readonly work: Work;
+  /** Set if the directive was sent with skipped samples that are readable again. */
+  readonly skipsReadableSamples?: true;
 }
 
 export interface Preparation {
@@ -232,6 +234,8 @@ export type Work =
       readonly isOfServed?: true;
       /** Set if members that have a copy of the best epoch evaluate that copy. */
       readonly isOfBest?: true;
+      /** The revision of the directive that began the evaluation, if a member has been lost since. */
+      readonly firstRevision?: number;
     }
   | { readonly kind: 'store'; readonly member: number }
   | { readonly kind: 'rankBlocks'; readonly restoreDigest: string }
