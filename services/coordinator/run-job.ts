@@ -7,7 +7,6 @@ import type { Certificates } from '@thaw/common/certificates/read-certificates.t
 import { localDialAddress } from '@thaw/common/environment/address.ts';
 import type { MlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type PackFolder, packFolder } from '@thaw/common/features/pack-folder.ts';
 import type { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
@@ -16,8 +15,6 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { searchInBackground } from '@thaw/datasets/near-duplicates/background-search.ts';
 import { readabilityCheck } from '@thaw/datasets/remote/object-faults.ts';
-import type { SettingChange } from '@thaw/job/corrections.ts';
-import type { JobPlan } from '@thaw/job/job-plan.ts';
 import { sharedFeatureFolder } from '@thaw/plan/feature-space.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
@@ -27,7 +24,7 @@ import { fullBytes } from '../setup/storage-problem.mjs';
 import { createBlobService } from './adapters/blob-service.ts';
 import { type BlobStore, diskBlobStore } from './adapters/blob-store.ts';
 import { brokerTimeoutMilliseconds, connectBroker, watchBroker } from './adapters/broker.ts';
-import { checkpointStore, findCheckpoint } from './adapters/checkpoint-store.ts';
+import { checkpointStore } from './adapters/checkpoint-store.ts';
 import { type OpenEventStream, openEventStream } from './adapters/event-stream.ts';
 import { createFeatureService } from './adapters/feature-service.ts';
 import { startGrpcServer, startViewServer } from './adapters/grpc-server.ts';
@@ -37,29 +34,26 @@ import { type PackBucket, packBucket } from './adapters/pack-bucket.ts';
 import { createSampleService } from './adapters/sample-service.ts';
 import { createSessionService, type SessionService } from './adapters/session-service.ts';
 import { createStageCache } from './adapters/stage-cache/stage-cache.ts';
-import { isLostWithProcess } from './core/checkpoints/take-over.ts';
 import { withPause } from './core/pauses/pause-point.ts';
-import { badSamplesOf, firstSkippedStep } from './core/stages/bad-samples.ts';
 import { continueLog } from './core/state/event-log.ts';
 import { initialState } from './core/state/initial-state.ts';
-import { isTerminal, type JobState, type SeenBadSamples } from './core/state/state.ts';
+import type { JobState } from './core/state/state.ts';
 import { serveLivePage } from './live/serve-live-page.ts';
 import type { MetricsEndpoint } from './metrics/metrics-endpoint.ts';
 import { blobMetrics, callMetrics, sampleMetrics } from './metrics/traffic-metrics.ts';
 import { resultExporter } from './output/export-result.ts';
 import { removeExport } from './output/output-folder.ts';
 import { removeRunAddress, writeRunAddress } from './output/run-address.ts';
-import { applyCorrections } from './resume/apply-corrections.ts';
 import { recoveredState } from './resume/recover-state.ts';
 import type { RunHistory } from './resume/run-history.ts';
-import { Coordinator, type FirstEvent, type Inherited } from './runtime/coordinator.ts';
-import type { CoordinatorPorts, LoadedCheckpoint } from './runtime/ports.ts';
-import { createSeenSamples } from './runtime/seen-samples.ts';
+import { loadCheckpoint, type StartOptions, type StartState, startState, stateLost } from './resume/start-state.ts';
+import { Coordinator } from './runtime/coordinator.ts';
+import type { CoordinatorPorts } from './runtime/ports.ts';
 import { storeArtifacts } from './store-artifacts.ts';
 import { startTracking } from './tracking/start-tracking.ts';
 import { brokerWait, type WaitReporter } from './waiting.ts';
 
-export interface RunOptions {
+export interface RunOptions extends StartOptions {
   /** The claimed output folder. */
   readonly out: string;
   readonly natsUrls: NatsUrls;
@@ -88,18 +82,10 @@ export interface RunOptions {
   /** Token that every client must present, or null to require none. */
   readonly token: string | null;
   readonly uid: string;
-  /** 16 hex digits that differ in every run. */
-  readonly runToken: string;
   /** 16 hex digits that differ in every process. */
   readonly coordinatorId: string;
-  /** When true, resumes the run that the output folder and its broker hold, with new trainers. */
-  readonly resume: boolean;
   /** The resumed run's events and checkpoints, which replace a job state that the broker does not have. */
   readonly history?: RunHistory | undefined;
-  /** The settings that this and earlier resumes have changed, oldest first. */
-  readonly changes?: readonly SettingChange[] | undefined;
-  /** When true, takes over a run and its trainers from a dead or stalled coordinator. */
-  readonly takeOver: boolean;
   /** Number of trainer slots on this machine. Absent if only the job limits the number of trainers. */
   readonly trainerSlots?: number | undefined;
   /** Called once this process owns the job. Until then, the output folder may belong to another coordinator. */
@@ -214,107 +200,6 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
   } finally {
     await Promise.race([broker.close(), delay(closingMilliseconds, undefined, { ref: false })]);
   }
-}
-
-interface StartState {
-  /** The job state that this process claimed from the store. */
-  readonly taken: JobState;
-  readonly firstEvent: FirstEvent;
-  /** The unreadable samples and event lines inherited from earlier coordinator processes. */
-  readonly before: Inherited;
-}
-
-interface StartContext {
-  readonly options: RunOptions;
-  readonly plan: JobPlan;
-  readonly blobs: BlobStore;
-  /** The last lines of the event log. */
-  readonly lines: readonly string[];
-  /** The samples whose objects have changed since the run started. */
-  readonly unavailable: SeenBadSamples;
-}
-
-async function startState(
-  stored: JobState,
-  { options, plan, blobs, lines, unavailable }: StartContext,
-): Promise<StartState> {
-  // A takeover keeps the stored plan, but the permission belongs to this process.
-  const { allowsEngineChange: _, ...storedPlan } = stored.plan;
-  const permission = plan.allowsEngineChange && { allowsEngineChange: plan.allowsEngineChange };
-  const taken: JobState = { ...stored, plan: { ...storedPlan, ...permission } };
-  const { runToken, resume, takeOver, changes = [] } = options;
-  // A run that logged no event has nothing to resume, so it starts with the current plan.
-  if (taken.eventSequence === 0 || !(resume || takeOver)) {
-    const firstEvent: FirstEvent = { kind: 'started' };
-    return { taken: { ...taken, plan, runToken }, firstEvent, before: { badSamples: [], lines: [] } };
-  }
-  if (!takeOver) {
-    const firstEvent = await resumed(taken, { plan, runToken, blobs, unavailable, changes });
-    return { taken, firstEvent, before: { badSamples: firstEvent.badSamples, lines: [] } };
-  }
-  if (isLostWithProcess(taken)) {
-    const asIs = { plan: { ...taken.plan, replicas: taken.wanted }, runToken: taken.runToken, blobs, unavailable };
-    const firstEvent = await resumed(taken, { ...asIs, changes });
-    return { taken, firstEvent, before: { badSamples: firstEvent.badSamples, lines } };
-  }
-  // A job that has succeeded has no states left.
-  const { badSamples: knownBadSamples } = await findCheckpoint(
-    blobs,
-    taken.phase === 'Succeeded' ? [] : taken.restorePoints,
-  );
-  const seen = createSeenSamples([...knownBadSamples, ...taken.badSamples.listed]);
-  seen.firstSeen(unavailable, firstSkippedStep(taken));
-  const badSamples = seen.all();
-  // Trainers report the other samples again, which must not be counted twice.
-  const recounted = isTerminal(taken) ? taken : { ...taken, badSamples: badSamplesOf(badSamples) };
-  return { taken: recounted, firstEvent: { kind: 'tookOver' }, before: { badSamples, lines } };
-}
-
-function stateLost(out: string, written: number): ThawError {
-  const { events, broker } = resultFiles(out);
-  const found = `${events} has ${written} events, but the broker's files in ${broker} contain no job state`;
-  return new ThawError(
-    'OutputConflict',
-    `${found}; resume the run, or on Kubernetes delete the job and apply it again`,
-  );
-}
-
-interface ResumeContext extends Omit<StartContext, 'options' | 'lines'> {
-  readonly runToken: string;
-  readonly changes: readonly SettingChange[];
-}
-
-async function resumed(
-  taken: JobState,
-  { plan, runToken, blobs, unavailable, changes }: ResumeContext,
-): Promise<Extract<FirstEvent, { readonly kind: 'restored' }>> {
-  const newest = await loadCheckpoint({ plan, restorePoints: taken.restorePoints }, blobs);
-  const found = await applyCorrections(taken, newest, { plan, changes, blobs });
-  // Some of these samples were encountered after the checkpoint and will be encountered again.
-  const knownBadSamples = found.checkpoint ? [...found.badSamples, ...taken.badSamples.listed] : [];
-  const seen = createSeenSamples(knownBadSamples);
-  seen.firstSeen(unavailable, (found.checkpoint?.step ?? 0) + 1);
-  const badSamples = seen.all();
-  return { kind: 'restored', runToken, isSameProcess: false, ...found, plan: withResumeStep(found), badSamples };
-}
-
-/** Completes the status of a job that continues an earlier one. */
-function withResumeStep({ plan, checkpoint }: LoadedCheckpoint & { readonly plan: JobPlan }): JobPlan {
-  if (!plan.earlierJob?.isResumed || plan.earlierJob.step !== undefined) return plan;
-  return { ...plan, earlierJob: { ...plan.earlierJob, step: checkpoint?.step ?? 0 } };
-}
-
-/** Finds the checkpoint to resume from and removes all leftover blobs. */
-async function loadCheckpoint(
-  { plan, restorePoints: before }: Pick<JobState, 'plan' | 'restorePoints'>,
-  blobs: BlobStore,
-): Promise<LoadedCheckpoint> {
-  const found = await findCheckpoint(blobs, before);
-  const { job, graph, previousGraph, manifest, weights, served } = plan.artifacts;
-  const points = found.restorePoints.flatMap(({ digest, states }) => [digest, ...states]);
-  const artifacts = [job, graph, manifest, previousGraph, served, ...weights].filter((digest) => digest !== undefined);
-  await blobs.removeOthers(new Set([...artifacts, ...points]));
-  return found;
 }
 
 interface Parts extends StartState {

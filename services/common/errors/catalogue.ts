@@ -25,7 +25,7 @@ export const errorCatalogue = {
   SampleUnavailable: {
     retryable: false,
     summary: "A sample's object is archived, deleted, replaced or denied. Training skips it as a bad sample.",
-    remedy: 'Restore the object, and start a new run to train on it.',
+    remedy: 'Restore the object or its permissions. A replaced object needs a new run.',
   },
   NotUploaded: {
     retryable: true,
@@ -55,10 +55,10 @@ export const errorCatalogue = {
   },
   OutputConflict: {
     retryable: false,
-    summary: 'The output folder already contains another job.',
+    summary: 'The destination contains another job, or an input of the command.',
     remedy:
       'Choose another `--out`, replace the trained model with `--overwrite` (other files are never touched), ' +
-      'or finish the run with `--resume`.',
+      'or finish the run with `--resume`. If the message names an input, choose another destination.',
   },
   NotRunning: {
     retryable: false,
@@ -152,7 +152,8 @@ export const errorCatalogue = {
   TrainerHung: {
     retryable: true,
     summary: "A trainer's computation or GPU stopped responding.",
-    remedy: "Look for `Xid` errors in the machine's `dmesg`, and reset or replace the GPU. Then resume the job.",
+    remedy:
+      "Look for `Xid` errors in the machine's `dmesg`, and reset or replace the GPU. Then run `thaw run --resume OUT`.",
   },
   CoordinatorLost: {
     retryable: true,
