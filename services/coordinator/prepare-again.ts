@@ -32,6 +32,7 @@ export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promi
       views: isRemoved('data', 'views') ? undefined : resolved.data.views,
       preprocessing: hasFewerInputs ? undefined : resolved.model.preprocessing,
       microBatch: isRemoved('train', 'microBatch') ? undefined : resolved.train.microBatch,
+      shards: isRemoved('data', 'shards') ? undefined : resolved.data.shards,
       layerDecays: resolved.stages.map(({ layerDecay }) => layerDecay),
     },
     // The wasm engine is always available, even if TensorFlow has been installed since.

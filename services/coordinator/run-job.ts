@@ -45,7 +45,6 @@ import { resultExporter } from './output/export-result.ts';
 import { removeExport } from './output/output-folder.ts';
 import { removeRunAddress, writeRunAddress } from './output/run-address.ts';
 import { recoveredState } from './resume/recover-state.ts';
-import type { RunHistory } from './resume/run-history.ts';
 import { loadCheckpoint, type StartOptions, type StartState, startState, stateLost } from './resume/start-state.ts';
 import { Coordinator } from './runtime/coordinator.ts';
 import type { CoordinatorPorts } from './runtime/ports.ts';
@@ -84,8 +83,6 @@ export interface RunOptions extends StartOptions {
   readonly uid: string;
   /** 16 hex digits that differ in every process. */
   readonly coordinatorId: string;
-  /** The resumed run's events and checkpoints, which replace a job state that the broker does not have. */
-  readonly history?: RunHistory | undefined;
   /** Number of trainer slots on this machine. Absent if only the job limits the number of trainers. */
   readonly trainerSlots?: number | undefined;
   /** Called once this process owns the job. Until then, the output folder may belong to another coordinator. */

@@ -6,7 +6,7 @@ import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-erro
 import { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { isRemoteData } from '@thaw/datasets/remote/remote-files.ts';
-import { lowerRateSettings } from '@thaw/job/corrections.ts';
+import { lowerRateSettings, settingAdvice } from '@thaw/job/corrections.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
 import { engineTimes } from '@thaw/plan/engine-times.ts';
@@ -27,7 +27,7 @@ import { type JobText, readSavedJob, type SavedJob, writeSavedJob } from './outp
 import { concludeRun } from './repeat/conclude-run.ts';
 import { withServed } from './repeat/served-model.ts';
 import { prepareRun, type RunPreparation } from './resume/prepare-run.ts';
-import { shownBestEpoch } from './resume/run-history.ts';
+import { finishPlan } from './resume/run-history.ts';
 import { type NatsUrls, type RunOptions, runJob, type ShutdownHandle } from './run-job.ts';
 import { bucketWaitStatus } from './runtime/bucket-wait.ts';
 
@@ -198,7 +198,6 @@ function planWithOptions(prepared: PreparedJob, text: JobText, options: ServeOpt
   const { job, plan } = prepared;
   const { pause, finish, allowEngineChange, useAllTrainers } = options;
   const unfreezing = unfreezingCost(prepared);
-  const shown = finish && options.history ? shownBestEpoch(options.history) : undefined;
   return {
     ...plan,
     ...(unfreezing && { costNote: unfreezingText(unfreezing) }),
@@ -209,8 +208,10 @@ function planWithOptions(prepared: PreparedJob, text: JobText, options: ServeOpt
     ...(!plan.usualTimes && { engineTimes: engineTimes(prepared) }),
     ...(useAllTrainers && { usesAllTrainers: true }),
     ...(pause && { pause }),
-    lowerRates: lowerRateSettings(parseJobFile(text.jobText, text.fileName, text.set).job.spec, job),
-    ...(shown !== undefined && { shownBestEpoch: shown }),
+    lowerRates: lowerRateSettings(parseJobFile(text.jobText, text.fileName, text.set).job.spec, job).map((setting) =>
+      settingAdvice(setting, text.set),
+    ),
+    ...(finish && options.history && finishPlan(options.history, plan)),
     ...(finish && { isToFinish: true }),
     ...(allowEngineChange && { allowsEngineChange: true }),
   };

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
-import { changesBetween, lowerRateSettings, type TrainedSoFar, withoutCorrections } from './corrections.ts';
+import {
+  changesBetween,
+  lowerRateSettings,
+  settingAdvice,
+  type TrainedSoFar,
+  withoutCorrections,
+} from './corrections.ts';
 import { jobDigest } from './job-digest.ts';
 import type { JobFacts } from './job-facts.ts';
 import { parseJobFile } from './parse.ts';
@@ -77,4 +83,10 @@ it('an ended stage keeps its settings, and a shortened one finishes its epoch', 
   const trained = { fixed: job.stages.slice(0, 1), begun: { epochs: 4, steps: 35 } };
   const changes = changesBetween(job, resolved([...set, 'epochs=2'], 500, trained).job);
   assert.deepEqual(changes, [{ field: 'epochs', stage: 'all', from: 9, to: 4 }]);
+});
+
+it('the advice for a field that the command line has set is another override', () => {
+  const setting = 'train.optimizer.adam.learningRate=0.001';
+  assert.match(settingAdvice(setting, ['train.seed=1']), /in the job file/);
+  assert.match(settingAdvice(setting, ['train.optimizer={adam: {learningRate: 1}}']), /--set/);
 });

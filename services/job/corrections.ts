@@ -2,10 +2,12 @@
 // or how many there are, but neither the model nor the batches.
 
 import { isDeepStrictEqual } from 'node:util';
+import { allAdapters } from '@thaw/graph/stages/select.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { valueAt } from './problems.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 import type { JobSpec } from './schema/job.ts';
+import { setField } from './set-fields.ts';
 
 export interface SettingChange {
   /** The setting's name in a stage, or its path in the job file. */
@@ -111,12 +113,21 @@ const advisedRateMax = { adaptive: 1e-3, sgd: 1e-2 };
 
 /** For each stage, the `FIELD=VALUE` that lowers its learning rate at least tenfold. `spec` is the job file's. */
 export function lowerRateSettings({ train }: JobSpec, { stages }: ResolvedJob): string[] {
-  return stages.map(({ learningRate, optimizer: { kind } }, index) => {
+  return stages.map(({ select, onEnter, learningRate, optimizer: { kind } }, index) => {
     const most = advisedRateMax[kind === 'sgd' || kind === 'momentum' ? 'sgd' : 'adaptive'];
     const lowered = (rate: number): number => Number(Math.min(rate / 10, most).toPrecision(2));
     if (train.schedule?.stages) return `train.schedule.stages[${index}].learningRate=${lowered(learningRate)}`;
-    // A preset's rates are multiples of the optimizer's.
-    const base = train.optimizer?.[kind]?.learningRate ?? Math.min(learningRate, most);
+    // A preset's rates are multiples of the optimizer's: at most a tenth where it unfreezes after a converged head.
+    const unfreezes =
+      onEnter === 'restoreBest' && select.some((one) => one !== allAdapters && !one.startsWith('head/'));
+    const base = train.optimizer?.[kind]?.learningRate ?? Math.min(learningRate, most) * (unfreezes ? 10 : 1);
     return `train.optimizer.${kind}.learningRate=${lowered(base)}`;
   });
+}
+
+/** Says how to apply a `FIELD=VALUE`. An edit of the file has no effect on a field that `overrides` set. */
+export function settingAdvice(setting: string, overrides: readonly string[] = []): string {
+  const { path } = setField(setting);
+  const isOverridden = overrides.some((one) => setField(one).path.every((key, index) => key === path[index]));
+  return isOverridden ? `resume with \`--set '${setting}'\`` : `set ${setting.replace('=', ' to ')} in the job file`;
 }

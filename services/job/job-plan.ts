@@ -99,7 +99,7 @@ export interface JobPlan extends BadSampleLimit {
   readonly shownBestEpoch?: number;
   /** The settings that resumes have changed, oldest first. */
   readonly corrections?: readonly Correction[];
-  /** For each stage, the setting to advise if it diverges, as `FIELD=VALUE`. */
+  /** For each stage, how to lower its learning rate if it diverges. */
   readonly lowerRates?: readonly string[];
   /** On a cluster: what became of an earlier job with the same name. */
   readonly earlierJob?: EarlierJob;

@@ -49,6 +49,8 @@ export interface Overrides {
    * rounds differently, and that would change the job digest.
    */
   readonly layerDecays?: readonly number[] | undefined;
+  /** The original `data.shards` of a resumed run, whose default a correction may turn off. */
+  readonly shards?: number | undefined;
   readonly trained?: TrainedSoFar | undefined;
 }
 
@@ -178,7 +180,7 @@ function scheduleFacts(given: JobSpec, facts: StageFacts, overrides: Overrides):
     spec,
     preset: presetOf(spec.train.schedule),
     microBatch,
-    shards: batch.shards,
+    shards: given.data.shards ?? overrides.shards ?? batch.shards,
     trainSamples,
     stepsPerEpoch: Math.ceil(trainSamples / (baseShards(spec.data) * microBatch)),
     probeWidth: probeWidthOf(spec, facts),

@@ -2,7 +2,7 @@
 // plus the files in the workspace.
 
 import { type FineTuneJob, terminalCondition } from '@thaw/cluster/fine-tune-job.ts';
-import { labels, resultFolder, workspaceFolder } from '@thaw/cluster/names.ts';
+import { annotations, labels, resultFolder, workspaceFolder } from '@thaw/cluster/names.ts';
 import { claimOf } from '@thaw/cluster/result-location.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
@@ -47,7 +47,10 @@ export async function endingOnCluster(
   const state = last?.state ?? (end ? jobFacts(job).state : 'Failed');
   const out = outputLocation(applied);
   const logs = `${world.command} logs ${name} --kube${kubectl.flags}`;
-  const overrides = set.map((field) => ` --set ${shellWord(field)}`).join('');
+  // An override would hide the edit that a divergence asks for.
+  const [, advised, value] = /set (\S+) to (\S+) in the job file/.exec((last ?? end)?.message ?? '') ?? [];
+  const corrected = advised && set.length > 0 ? [...set, `${advised}=${value}`] : set;
+  const overrides = corrected.map((field) => ` --set ${shellWord(field)}`).join('');
   const again = `${world.command} run ${shellWord(parsed.fileName)}${overrides} --kube${kubectl.flags}`;
   const next = applied.spec.repeat ? '' : `; \`${again}\` continues the job`;
   const savedText = `The job's files are kept in ${out}; \`${logs}\` shows its logs. No model was written${next}.`;
@@ -59,10 +62,11 @@ export async function endingOnCluster(
   }
   const { reason: code, message } = last ?? end ?? { reason: 'Internal', message: 'the job ended without a reason' };
   const shown = withCommandName(withLocalLocations(message, parsed), world.command);
+  const overwrite = applied.metadata.annotations?.[annotations.overwrite] === 'true' ? ' --overwrite' : '';
   const hasStarted = last !== null || hasMissedEvents;
   return refused(
     { code, message: shown },
-    hasStarted ? savedText : notStartedText(world, named, code, { ...parsed, again }),
+    hasStarted ? savedText : notStartedText(world, named, code, { ...parsed, again: `${again}${overwrite}` }),
   );
 }
 

@@ -78,7 +78,9 @@ function contentOf(text: string): unknown {
 
 /** The part of a job file that an override replaces. */
 function overridden(job: unknown, override: string): unknown {
-  const field = setField(override).path;
+  const { path: field, value } = setField(override);
+  // `data=PATH` and `model=NAME` set only the source.
+  if (field.length === 2 && typeof value === 'string') return valueAt(job, [...field, 'source']) ?? valueAt(job, field);
   if (field[1] !== epochsField) return valueAt(job, field);
   const schedule = valueAt(job, ['spec', 'train', 'schedule']);
   return [valueAt(schedule, ['stages']) ?? schedule].flat().map((one) => valueAt(one, ['epochs']));

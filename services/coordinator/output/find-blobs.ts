@@ -3,16 +3,21 @@
 import { open, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type Digest, digestOfFileName } from '@thaw/common/data/digest.ts';
+import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { diskBlobStore } from '../adapters/blob-store.ts';
 
-/** Skips corrupt blobs. */
+/** Skips corrupt blobs. Throws StorageFailed, because a blob that is overlooked is deleted as a leftover. */
 export async function* blobsStartingWith(folder: string, prefix: string) {
-  for (const name of await readdir(folder).catch(() => [])) {
-    if (!(await startsWith(path.join(folder, name), prefix).catch(() => false))) continue;
+  const ifMissing =
+    <T>(value: T) =>
+    (thrown: { readonly code?: string }): T => {
+      if (['ENOENT', 'BlobNotFound', 'BlobCorrupt'].includes(thrown.code ?? '')) return value;
+      throw storageFailed(thrown, folder, "reading the run's blobs");
+    };
+  for (const name of await readdir(folder).catch(ifMissing([]))) {
+    if (!(await startsWith(path.join(folder, name), prefix).catch(ifMissing(false)))) continue;
     const digest = digestOfFileName(name) as Digest;
-    const bytes = await diskBlobStore(folder)
-      .read(digest)
-      .catch(() => null);
+    const bytes = await diskBlobStore(folder).read(digest).catch(ifMissing(null));
     if (bytes) yield { digest, bytes };
   }
 }

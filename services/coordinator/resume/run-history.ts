@@ -2,11 +2,13 @@
 // with the job, and which starts only after the job is prepared.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
-import type { TrainedSoFar } from '@thaw/job/corrections.ts';
+import { affectsWeights, type TrainedSoFar } from '@thaw/job/corrections.ts';
+import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readEventLines } from '@thaw/results/run-files.ts';
+import type { ShownEpoch } from '../core/checkpoints/rewind.ts';
 import { checkpointPrefix, decodeCheckpoint } from '../core/state/checkpoint.ts';
 import type { Checkpoint } from '../core/state/state.ts';
 import { blobsStartingWith } from '../output/find-blobs.ts';
@@ -57,12 +59,23 @@ export function trainedSoFar(history: RunHistory, { stages }: ResolvedJob): Trai
 }
 
 /** The last epoch that was shown as the best, unless a correction has replaced it since. */
-export function shownBestEpoch(history: RunHistory): number | undefined {
-  let shown: number | undefined;
-  for (const event of history.events) {
-    if (event.kind === 'epochEvaluated' && event.best) shown = Math.max(shown ?? 0, event.epoch);
-    if (event.kind === 'jobResumed' && event.corrections && shown !== undefined)
-      shown = Math.min(shown, event.epoch - 1);
+export function shownBest({ events }: RunHistory): ShownEpoch | undefined {
+  let shown: ShownEpoch[] = [];
+  let trained = { step: 0, loss: 0 };
+  for (const event of events) {
+    if (event.kind === 'epochTrained') trained = { step: event.step, loss: event.loss };
+    if (event.kind === 'epochEvaluated' && event.best)
+      shown.push({ ...trained, epoch: event.epoch, validation: event.validation });
+    if (event.kind === 'jobResumed' && event.corrections?.some(affectsWeights))
+      shown = shown.filter(({ step }) => step <= event.step);
   }
-  return shown;
+  return shown.sort((a, b) => a.step - b.step).at(-1);
+}
+
+/** The plan's fields for `--finish`. */
+export function finishPlan(history: RunHistory, { retention }: Pick<JobPlan, 'retention'>): Partial<JobPlan> {
+  const [shown, end] = [shownBest(history), eventsOfKind(history, 'jobFailed', 'snapshotStored').at(-1)];
+  // The last weights have not been validated, so they may be ruined, or have forgotten too much.
+  const isLastUnsafe = retention !== undefined || (end?.kind === 'jobFailed' && end.code === 'NonFinite');
+  return { ...(shown && { shownBestEpoch: shown.epoch }), ...(isLastUnsafe && { weights: 'best' }) };
 }

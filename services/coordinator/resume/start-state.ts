@@ -13,12 +13,15 @@ import type { FirstEvent, Inherited } from '../runtime/coordinator.ts';
 import type { LoadedCheckpoint } from '../runtime/ports.ts';
 import { createSeenSamples } from '../runtime/seen-samples.ts';
 import { applyCorrections } from './apply-corrections.ts';
+import type { RunHistory } from './run-history.ts';
 
 export interface StartOptions {
   /** 16 hex digits that differ in every run. */
   readonly runToken: string;
   /** When true, resumes the run that the output folder and its broker hold, with new trainers. */
   readonly resume: boolean;
+  /** The resumed run's events and checkpoints, which replace a job state that the broker does not have. */
+  readonly history?: RunHistory | undefined;
   /** The settings that this and earlier resumes have changed, oldest first. */
   readonly changes?: readonly SettingChange[] | undefined;
   /** When true, takes over a run and its trainers from a dead or stalled coordinator. */
@@ -51,14 +54,14 @@ export async function startState(
   const { allowsEngineChange: _, ...storedPlan } = stored.plan;
   const permission = plan.allowsEngineChange && { allowsEngineChange: plan.allowsEngineChange };
   const taken: JobState = { ...stored, plan: { ...storedPlan, ...permission } };
-  const { runToken, resume, takeOver, changes = [] } = options;
+  const { runToken, resume, takeOver, history, changes = [] } = options;
   // A run that logged no event has nothing to resume, so it starts with the current plan.
   if (taken.eventSequence === 0 || !(resume || takeOver)) {
     const firstEvent: FirstEvent = { kind: 'started' };
     return { taken: { ...taken, plan, runToken }, firstEvent, before: { badSamples: [], lines: [] } };
   }
   if (!takeOver) {
-    const firstEvent = await resumed(taken, { plan, runToken, blobs, unavailable, changes });
+    const firstEvent = await resumed(taken, { plan, runToken, blobs, unavailable, changes, history });
     return { taken, firstEvent, before: { badSamples: firstEvent.badSamples, lines: [] } };
   }
   if (isLostWithProcess(taken)) {
@@ -88,17 +91,17 @@ export function stateLost(out: string, written: number): ThawError {
   );
 }
 
-interface ResumeContext extends Omit<StartContext, 'options' | 'lines'> {
+interface ResumeContext extends Omit<StartContext, 'options' | 'lines'>, Pick<StartOptions, 'history'> {
   readonly runToken: string;
   readonly changes: readonly SettingChange[];
 }
 
 async function resumed(
   taken: JobState,
-  { plan, runToken, blobs, unavailable, changes }: ResumeContext,
+  { plan, runToken, blobs, unavailable, changes, history }: ResumeContext,
 ): Promise<Extract<FirstEvent, { readonly kind: 'restored' }>> {
   const newest = await loadCheckpoint({ plan, restorePoints: taken.restorePoints }, blobs);
-  const found = await applyCorrections(taken, newest, { plan, changes, blobs });
+  const found = await applyCorrections(taken, newest, { plan, changes, blobs, history });
   // Some of these samples were encountered after the checkpoint and will be encountered again.
   const knownBadSamples = found.checkpoint ? [...found.badSamples, ...taken.badSamples.listed] : [];
   const seen = createSeenSamples(knownBadSamples);

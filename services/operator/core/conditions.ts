@@ -161,7 +161,10 @@ function endMessage({ job, coordinator }: Facts, { type, message }: Outcome): st
   const isGenerated = ownerReferences.some(({ kind }) => kind?.startsWith('FineTune'));
   if (type === 'Complete' || conditionOf(job, 'Failed') || !hasTrained || isGenerated) return message;
   const commands = `kubectl delete -n ${namespace} ftj/${name} && kubectl apply -n ${namespace} -f JOB.yaml`;
-  return `${message}. To continue from the last checkpoint, run \`${commands}\``;
+  const caveat = job.metadata.annotations?.[annotations.overwrite]
+    ? `, without ${annotations.overwrite} in the file`
+    : '';
+  return `${message}. To continue from the last checkpoint, run \`${commands}\`${caveat}`;
 }
 
 function resizing(facts: Facts, outcome: Outcome | null): ConditionState {

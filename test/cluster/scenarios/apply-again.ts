@@ -136,6 +136,7 @@ async function divergence(): Promise<void> {
 // The 48 training clips must exceed a trainer's download buffer.
 const reachable = { ...setup, host, clipBytes: Math.ceil(downloadBudget(new Float64Array()) / 30) };
 await withBucket(reachable, async (bucket) => {
+  await kubectl('cordon', '--selector', 'kubernetes.io/arch!=amd64');
   await (commit ? (await releaseOf(commit)).install() : install());
   await kubectl('create', 'namespace', namespace);
   const literals = Object.entries(bucket.env).map(([key, value]) => `--from-literal=${key}=${value}`);

@@ -31,3 +31,11 @@ for (const [where, script, expected] of [
 it('a first stage whose loss has not fallen is corrected from the pretrained weights', () => {
   assert.equal(rewound(checkpointIn(start(), 1, [5]), head), null);
 });
+
+it('a checkpoint is kept if the validation after it has beaten the stage before', () => {
+  const checkpoint = checkpointIn(start(), 2, [7, 5], 'lastStep');
+  const stepAfter = (accuracy: number) =>
+    rewound(checkpoint, lora, { epoch: 2, step: 12, loss: 1, validation: { accuracy, loss: 1 - accuracy, count: 10 } })
+      ?.step;
+  assert.deepEqual([stepAfter(0.9), stepAfter(0.1)], [12, 8]);
+});

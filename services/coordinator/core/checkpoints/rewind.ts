@@ -2,15 +2,32 @@
 // resume that corrects the step size therefore starts from weights that a validation has shown to be good.
 
 import type { StagePlan } from '@thaw/job/job-plan.ts';
+import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { noSums } from '@thaw/tasks/evaluation/step-metrics.ts';
 import { initialPlateau, isWorse, nextPlateau } from '../stages/judge.ts';
 import { lastAcceptedStage } from '../state/accepted-stages.ts';
 import type { Checkpoint, StageRecord } from '../state/state.ts';
 
+/** An epoch that the event log shows as the best, with its last step and its training loss. */
+export interface ShownEpoch {
+  readonly epoch: number;
+  readonly step: number;
+  readonly loss: number;
+  readonly validation: Metrics;
+}
+
 /** Returns the checkpoint after the stage's best epoch, or else before its first step. Null is the start of the job. */
-export function rewound(checkpoint: Checkpoint, plan: StagePlan): Checkpoint | null {
+export function rewound(checkpoint: Checkpoint, plan: StagePlan, shown?: ShownEpoch): Checkpoint | null {
   const { cursor, stages, latestState } = checkpoint.schedule;
   const [earlier, stage] = [stages.slice(0, -1), stages.at(-1) as StageRecord];
+  // A checkpoint at the end of an epoch does not know that epoch's validation.
+  if (shown?.step === checkpoint.step && shown.epoch === cursor.epoch) {
+    const validated = {
+      ...stage,
+      best: { epoch: shown.epoch, value: Number(shown.validation[plan.metric]), stored: null },
+    };
+    if (hasLearned(plan, [...earlier, validated], [shown])) return checkpoint;
+  }
   const best = hasLearned(plan, stages) ? stage.best : null;
   // A stage without rollback keeps the last state of the stage before it only until it has a best epoch.
   const continued = plan.onEnter === 'continue' && !stage.best ? latestState : null;
@@ -36,10 +53,10 @@ export function rewound(checkpoint: Checkpoint, plan: StagePlan): Checkpoint | n
 }
 
 /** A first stage has no validation to beat, so its training loss must have fallen. */
-function hasLearned(plan: StagePlan, stages: readonly StageRecord[]): boolean {
+function hasLearned(plan: StagePlan, stages: readonly StageRecord[], later: readonly ShownEpoch[] = []): boolean {
   if (lastAcceptedStage(stages.slice(0, -1))) return !isWorse(plan, stages);
   const { epochs, best } = stages.at(-1) as StageRecord;
-  const [first, atBest] = [epochs[0], epochs.find(({ epoch }) => epoch === best?.epoch)];
+  const [first, atBest] = [epochs[0], [...epochs, ...later].find(({ epoch }) => epoch === best?.epoch)];
   // A long stage keeps only its best and its latest epochs.
   return first !== undefined && atBest !== undefined && (first.epoch > 0 || atBest.loss < first.loss);
 }

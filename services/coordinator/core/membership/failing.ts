@@ -24,7 +24,7 @@ export function fail(state: JobState, now: number, { message, ...which }: JobFai
 function divergenceRemedy({ plan, cursor }: JobState, code: ErrorCode, message: string): string {
   const setting = plan.lowerRates?.[cursor.stage];
   if (code !== 'NonFinite' || setting === undefined || message.endsWith('start a new run')) return '';
-  return `. To lower the learning rate, set ${setting.replace('=', ' to ')} in the job file`;
+  return `. To lower the learning rate, ${setting}`;
 }
 
 export function failWith(state: JobState, now: number, code: ErrorCode, message: string): Decision {
