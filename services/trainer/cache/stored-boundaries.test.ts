@@ -157,12 +157,12 @@ test('the feature cache records compute time separately from read time', async (
   assert.deepEqual(next.counts.costs.get(early.key)?.fromInput, { seconds: 8 / 4, rows: 1 });
 });
 
-test('after samples have recovered, a bad row is read again, whether it was cached or read ahead', async (context) => {
-  for (const isCached of [true, false]) {
+for (const isCached of [true, false]) {
+  test(`after samples have recovered, a bad row that was ${isCached ? 'cached' : 'read ahead'} is read again`, async (context) => {
     const { atEarly, store, loaded } = (await aMachine(context)).aTrainer({ bad: 5 });
     await (isCached ? atEarly.epoch(4, 5) : atEarly.source.prepare(refs(4), () => refs(5, 6, 7)));
     store.memory.dropBadRows();
     await atEarly.source.prepare(refs(5));
     assert.deepEqual(loaded, [isCached ? '4,5' : '4,5,6,7', '5']);
-  }
-});
+  });
+}
