@@ -78,3 +78,14 @@ test('optical flow images are ignored in a folder that also has ordinary video f
   assert.deepEqual(names(...flow), flow);
   assert.deepEqual(names('a.jpg', '1.jpg', '2.png', '3.txt'), []);
 });
+
+test('a time range decodes if its JPEG frames are less tall than the first frame', async (context) => {
+  const { file } = await frameFolder(context, 60, 'jpg');
+  await sharp({ create: { width: 16, height: 32, channels: 3, background: 'black' } }).toFile(`${file}frame0.jpg`);
+  const sampling = { sampling: 'dense', segments: 1, framesPerSecond: 25 } as const;
+  const clip = await decodeClip(file, { start: 0.8, end: 1.44 }, { ...wanted, ...sampling });
+  assert.deepEqual(
+    frameNumbers(clip),
+    Array.from({ length: 16 }, (_, i) => 20 + i),
+  );
+});

@@ -42,6 +42,8 @@ const margin = 0.0005;
 const followingPackets = 8;
 /** A frame without timestamps is decoded at most this many packets after its position in display order. */
 const reorderedPackets = 4;
+/** The MJPEG decoder assumes interlacing if it starts at a frame that is much less tall than the video's first one. */
+const missingField = /No JPEG data found/;
 const decoderErrors = /\] (Error submitting packet to decoder|Decoding error|corrupt decoded frame)/;
 
 /** Decodes a span of the shell's video. It has fewer frames if the video ends first. Throws BadSample. */
@@ -56,7 +58,7 @@ export async function decodePackets(shell: DecodingShell, request: PacketRequest
     if (output !== null) return { output, stderr: run.stderr };
     failure ||= run.error ?? '';
     // An open GOP may need the one before it. A decoder that outputs nothing may lack the stream's parameters.
-    if (run.error !== null && run.times.length > 0 && ++failures === 2) break;
+    if (run.error !== null && run.times.length > 0 && !missingField.test(run.stderr) && ++failures === 2) break;
   }
   if (failure === '') return { output: Buffer.alloc(0), stderr: '' };
   throw new BadSample(failure);
