@@ -5,40 +5,29 @@ import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ChangedSample } from '@thaw/datasets/changed-sample.ts';
 import { isRemoteData } from '@thaw/datasets/remote/remote-files.ts';
+import type { TrainedSoFar } from '@thaw/job/corrected-stages.ts';
+import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
 import { valueAt } from '@thaw/job/problems.ts';
-import { prepareJob } from '@thaw/plan/prepare-job.ts';
+import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { isSameJob, type SavedJob } from './output/saved-job.ts';
 import { openStoredDataset, openUnlistedDataset, type ResumeOptions, requireSameSamples } from './resumed-dataset.ts';
 
+/** These settings are part of the engine class instead of the job digest. */
+export const engineFields = ['gpus', 'products', 'compile'] as const;
+
 /**
  * Prepares the job again. Throws what prepareJob() throws, or OutputConflict if a sample has changed. Whether it is
- * still the same job is checked by requireSameJob().
+ * still the same job is checked by requireSameJob(). Without `trained`, no stage is corrected.
  */
-export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promise<PreparedJob> {
-  const { resolved, modelCommit: commit, dataDigest, defaults = 1 } = saved;
-  const [before, now] = [saved, given].map(
-    ({ jobText, fileName, set }) => parseJobFile(jobText, fileName, set).job.spec,
-  );
-  // A field that the user has removed from the job file gets its default, not its earlier value.
-  const isRemoved = (...field: string[]) => valueAt(before, field) !== undefined && valueAt(now, field) === undefined;
-  const hasFewerInputs = Object.keys(before?.model.input ?? {}).some((key) => isRemoved('model', 'input', key));
-  const options: ResumeOptions = {
-    ...given,
-    ...(!isRemoved('defaults') && { defaults }),
-    overrides: {
-      ...given.overrides,
-      views: isRemoved('data', 'views') ? undefined : resolved.data.views,
-      preprocessing: hasFewerInputs ? undefined : resolved.model.preprocessing,
-      microBatch: isRemoved('train', 'microBatch') ? undefined : resolved.train.microBatch,
-      shards: isRemoved('data', 'shards') ? undefined : resolved.data.shards,
-      layerDecays: resolved.stages.map(({ layerDecay }) => layerDecay),
-    },
-    // The wasm engine is always available, even if TensorFlow has been installed since.
-    ...(resolved.trainers.engine === 'wasm' && { hasTensorflow: false }),
-    ...(commit !== undefined && { begunWith: { source: resolved.model.source, commit } }),
-  };
+export async function prepareAgain(
+  given: ResumeOptions,
+  saved: SavedJob,
+  trained?: TrainedSoFar,
+): Promise<PreparedJob> {
+  const { resolved, dataDigest } = saved;
+  const options = pinnedOptions(given, saved, trained);
   const unlisted = options.isFailover ? await openUnlistedDataset(options, saved) : null;
   const takenOver = unlisted && (await prepareJob({ ...options, stored: unlisted }));
   if (takenOver && isSameJob(saved, takenOver)) return takenOver;
@@ -68,6 +57,47 @@ export async function prepareAgain(given: ResumeOptions, saved: SavedJob): Promi
   if ('thrown' in attempt) throw attempt.thrown;
   if (opened && 'change' in opened) throw sampleChanged(saved, opened, attempt);
   return attempt;
+}
+
+/** Adds the run's original values to the options of its preparation. */
+export function pinnedOptions<Options extends PrepareOptions>(
+  given: Options,
+  saved: SavedJob,
+  trained?: TrainedSoFar,
+): Options {
+  const { resolved, modelCommit: commit, defaults = 1 } = saved;
+  const specOf = ({ jobText, fileName, set }: PrepareOptions | SavedJob) =>
+    parseJobFile(jobText, fileName, set).job.spec;
+  const [before, now] = [specOf(saved), specOf(given)];
+  // A field that the user has removed from the job file gets its default, not its earlier value.
+  const isRemoved = (...field: string[]) => valueAt(before, field) !== undefined && valueAt(now, field) === undefined;
+  const hasFewerInputs = Object.keys(before.model.input ?? {}).some((key) => isRemoved('model', 'input', key));
+  const version = now.defaults ?? (isRemoved('defaults') ? latestDefaults : defaults);
+  // Compilation is the default for long jobs, so a correction of the epochs could change the engine.
+  const keepsCompilation =
+    now.trainers.gpus > 0 && engineFields.every((one) => before.trainers[one] === now.trainers[one]);
+  return {
+    ...given,
+    defaults: version,
+    ...(keepsCompilation && { set: [...(given.set ?? []), `trainers.compile=${resolved.trainers.compile === true}`] }),
+    overrides: {
+      ...given.overrides,
+      views: isRemoved('data', 'views') ? undefined : resolved.data.views,
+      preprocessing: hasFewerInputs ? undefined : resolved.model.preprocessing,
+      microBatch: isRemoved('train', 'microBatch') ? undefined : resolved.train.microBatch,
+      shards: isRemoved('data', 'shards') ? undefined : resolved.data.shards,
+      layerDecays: resolved.stages.map(({ layerDecay }) => layerDecay),
+      resumed: {
+        ...(trained ?? { endedStages: resolved.stages.length }),
+        stored: resolved.stages,
+        before: { ...before, defaults },
+        now: { ...now, defaults: version },
+      },
+    },
+    // The wasm engine is always available, even if TensorFlow has been installed since.
+    ...(resolved.trainers.engine === 'wasm' && { hasTensorflow: false }),
+    ...(commit !== undefined && { begunWith: { source: resolved.model.source, commit } }),
+  };
 }
 
 /** Whether a source could not be read at all, which does not show that the dataset has changed. */

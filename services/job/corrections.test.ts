@@ -1,13 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
-import {
-  changesBetween,
-  lowerRateSettings,
-  settingAdvice,
-  type TrainedSoFar,
-  withoutCorrections,
-} from './corrections.ts';
+import type { EditedRun } from './corrected-stages.ts';
+import { changesBetween, lowerRateSettings, settingAdvice, withoutCorrections } from './corrections.ts';
 import { jobDigest } from './job-digest.ts';
 import type { JobFacts } from './job-facts.ts';
 import { parseJobFile } from './parse.ts';
@@ -16,7 +11,7 @@ import type { ResolvedJob } from './resolved-job.ts';
 
 const text = aTinyJob({ spec: { model: { head: undefined }, data: { shards: undefined }, train: undefined } });
 
-function resolved(set: readonly string[], samples = 500, trained?: TrainedSoFar) {
+function resolved(set: readonly string[], samples = 500, run?: Omit<EditedRun, 'now'>) {
   const parsed = parseJobFile(text, 'job.yaml', set);
   const facts = {
     labels: { names: ['a', 'b'], values: new Uint32Array(samples) },
@@ -26,8 +21,9 @@ function resolved(set: readonly string[], samples = 500, trained?: TrainedSoFar)
     format: 'imageFolder',
     samples: { settings: {}, augment: [], warnings: [] },
   } as unknown as JobFacts;
-  const job = resolveJob(parsed, facts, { trained });
-  return { job, advice: lowerRateSettings(parsed.job.spec, job) };
+  const job = resolveJob(parsed, facts, { resumed: run && { ...run, now: parsed.job.spec } });
+  const stopped = { stored: job.stages, before: parsed.job.spec, endedStages: 0 };
+  return { job, stopped, advice: lowerRateSettings(parsed.job.spec, job) };
 }
 
 function isAccepted(before: ResolvedJob, now: ResolvedJob): boolean {
@@ -43,9 +39,9 @@ for (const schedule of [ownStages, ...presets.map((preset) => `train.schedule.pr
   it(`the advised learning rate is accepted, and is about ten times lower: ${schedule}`, () => {
     for (const samples of [500, 200_000]) {
       for (const set of [[schedule], [schedule, 'train.optimizer.sgd.learningRate=3']]) {
-        const { job, advice } = resolved(set, samples);
+        const { job, stopped, advice } = resolved(set, samples);
         for (const [stage, setting] of advice.entries()) {
-          const corrected = resolved([...set, setting], samples).job;
+          const corrected = resolved([...set, setting], samples, stopped).job;
           assert.ok(isAccepted(job, corrected), setting);
           assert.ok(
             Number(corrected.stages[stage]?.learningRate) < Number(job.stages[stage]?.learningRate) / 9,
@@ -64,11 +60,15 @@ for (const [setting, field] of [
   ['epochs=9', 'epochs'],
   ['train.schedule.stages[0].advanceOn.patience=5', 'patience'],
   ['train.schedule.stages[0].advanceOn.metric=accuracy', null],
+  ['train.schedule.stages[0].warmup=5', 'warmup'],
+  ['train.localSteps=2', null],
+  ['train.optimizer.adam={learningRate: 0.001, beta1: 0.5}', null],
   ['train.microBatch=3', null],
   ['train.optimizer.sgd.learningRate=0.001', null],
 ] as const) {
   it(`a resume ${field ? 'accepts' : 'rejects'} ${setting}`, () => {
-    const [before, now] = [resolved([ownStages]).job, resolved([ownStages, setting]).job];
+    const { job: before, stopped } = resolved([ownStages]);
+    const now = resolved([ownStages, setting], 500, stopped).job;
     assert.equal(isAccepted(before, now), field !== null);
     assert.deepEqual(
       changesBetween(before, now).map((change) => change.field),
@@ -79,8 +79,8 @@ for (const [setting, field] of [
 
 it('an ended stage keeps its settings, and a shortened one finishes its epoch', () => {
   const set = ['train.schedule.preset=lp-ft', 'epochs=9'];
-  const { job } = resolved(set);
-  const trained = { fixed: job.stages.slice(0, 1), begun: { epochs: 4, steps: 35 } };
+  const { job, stopped } = resolved(set);
+  const trained = { ...stopped, endedStages: 1, begun: { epochs: 4, steps: 35 } };
   const changes = changesBetween(job, resolved([...set, 'epochs=2'], 500, trained).job);
   assert.deepEqual(changes, [{ field: 'epochs', stage: 'all', from: 9, to: 4 }]);
 });

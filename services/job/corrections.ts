@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { allAdapters } from '@thaw/graph/stages/select.ts';
-import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import type { Optimizer, ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { valueAt } from './problems.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 import type { JobSpec } from './schema/job.ts';
@@ -28,10 +28,9 @@ export interface Correction extends SettingChange {
 export const correctableText = 'learning rates, gradientClip, onNonFinite, epochs, patience and maxBadSamples';
 
 const jobFields = ['train.gradientClip', 'train.onNonFinite', 'data.maxBadSamples'];
-/** Paths in a resolved stage. Presets derive the warmup and the head's rate from the other settings. */
+/** Paths in a resolved stage. */
 const stageFields = {
   learningRate: 'learningRate',
-  headRateFactor: 'headRateFactor',
   warmup: 'warmupSteps',
   epochs: 'length.epochs',
   steps: 'length.steps',
@@ -62,7 +61,8 @@ export function withoutCorrections(job: ResolvedJob, before: ResolvedJob): Resol
   };
 }
 
-function withSettingsOf({ headRateFactor: _, ...stage }: ResolvedStage, before: ResolvedStage): ResolvedStage {
+/** Gives a stage the correctable settings of another, and the head's share of its learning rate. */
+export function withSettingsOf({ headRateFactor: _, ...stage }: ResolvedStage, before: ResolvedStage): ResolvedStage {
   const { learningRate, headRateFactor, warmupSteps, length, advanceOn } = before;
   return {
     ...stage,
@@ -72,26 +72,6 @@ function withSettingsOf({ headRateFactor: _, ...stage }: ResolvedStage, before: 
     length,
     advanceOn: stage.advanceOn && { ...stage.advanceOn, patience: (advanceOn ?? stage.advanceOn).patience },
   };
-}
-
-/** How far a stopped run has come. */
-export interface TrainedSoFar {
-  /** The stages that keep their settings. */
-  readonly fixed: readonly ResolvedStage[];
-  /** The next stage's length up to its checkpoint, including the epoch and the step in progress. */
-  readonly begun?: { readonly epochs: number; readonly steps: number } | undefined;
-}
-
-/** Limits a job file's corrections to what has not been trained. */
-export function respectingTrained(stages: readonly ResolvedStage[], { fixed, begun }: TrainedSoFar): ResolvedStage[] {
-  return stages.map((stage, index) => {
-    if (fixed[index]) return withSettingsOf(stage, fixed[index]);
-    if (!begun || index > fixed.length) return stage;
-    const { length } = stage;
-    return length.kind === 'epochs'
-      ? { ...stage, length: { ...length, epochs: Math.max(length.epochs, begun.epochs) } }
-      : { ...stage, length: { ...length, steps: Math.max(length.steps, begun.steps) } };
-  });
 }
 
 export function affectsWeights({ field }: SettingChange): boolean {
@@ -108,12 +88,18 @@ export function correctionText({ field, stage, from, to, step }: Correction): st
   return `${setting} is ${now} instead of ${before} from step ${step}`;
 }
 
+/** The key of `train.optimizer` under which a job file can correct the learning rate. */
+export function optimizerKind({ optimizer }: JobSpec['train']): Optimizer['kind'] {
+  return (Object.keys(optimizer ?? {})[0] ?? 'adam') as Optimizer['kind'];
+}
+
 /** A tenth of an absurd rate would diverge again. */
 const advisedRateMax = { adaptive: 1e-3, sgd: 1e-2 };
 
 /** For each stage, the `FIELD=VALUE` that lowers its learning rate at least tenfold. `spec` is the job file's. */
 export function lowerRateSettings({ train }: JobSpec, { stages }: ResolvedJob): string[] {
-  return stages.map(({ select, onEnter, learningRate, optimizer: { kind } }, index) => {
+  const kind = optimizerKind(train);
+  return stages.map(({ select, onEnter, learningRate }, index) => {
     const most = advisedRateMax[kind === 'sgd' || kind === 'momentum' ? 'sgd' : 'adaptive'];
     const lowered = (rate: number): number => Number(Math.min(rate / 10, most).toPrecision(2));
     if (train.schedule?.stages) return `train.schedule.stages[${index}].learningRate=${lowered(learningRate)}`;

@@ -8,7 +8,7 @@ import type { Optimizer, ResolvedStage } from '@thaw/schedule/resolved-stage.ts'
 import { type TestViews, viewCount } from '@thaw/tasks/modalities/test-views.ts';
 import { resolveClassWeights, trainingClasses } from '@thaw/tasks/objectives/classification/class-weights.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
-import { respectingTrained, type TrainedSoFar } from './corrections.ts';
+import { correctedStages, type EditedRun } from './corrected-stages.ts';
 import { foldOf } from './fold.ts';
 import type { JobFacts, StageFacts } from './job-facts.ts';
 import type { ParsedJob } from './parse.ts';
@@ -51,7 +51,8 @@ export interface Overrides {
   readonly layerDecays?: readonly number[] | undefined;
   /** The original `data.shards` of a resumed run, whose default a correction may turn off. */
   readonly shards?: number | undefined;
-  readonly trained?: TrainedSoFar | undefined;
+  /** The stages of a resumed run, to which the job file's corrections are applied. */
+  readonly resumed?: EditedRun | undefined;
 }
 
 /** Resolves a job. Throws JobInvalid for threads that the engine does not have. */
@@ -81,7 +82,7 @@ export function resolveJob(parsed: ParsedJob, facts: JobFacts, overrides: Overri
       l2: spec.train.l2,
       onNonFinite: spec.train.onNonFinite,
     },
-    stages: overrides.trained ? respectingTrained(stages, overrides.trained) : stages,
+    stages: overrides.resumed ? correctedStages(stages, overrides.resumed) : stages,
     trainers: resolveTrainers(parsed, facts, overrides),
     output: {
       uri: spec.output.uri ?? `file:out/${metadata.name}`,

@@ -20,7 +20,7 @@ import { restorePointOf } from '../core/state/checkpoint.ts';
 import { setAside } from '../output/adopt-folder.ts';
 import { requireJobMarker } from '../output/output-folder.ts';
 import { readSavedJob, requireSameJob, type SavedJob } from '../output/saved-job.ts';
-import { prepareAgain } from '../prepare-again.ts';
+import { engineFields, prepareAgain } from '../prepare-again.ts';
 import { servedDefaults } from '../repeat/served-model.ts';
 import type { ResumeOptions } from '../resumed-dataset.ts';
 import { latestStage, type RunHistory, readHistory, trainedSoFar } from './run-history.ts';
@@ -59,15 +59,15 @@ async function prepareResumed(options: RunPreparation, saved: SavedJob, history?
   const [before, now] = [saved, options].map(
     ({ jobText, fileName, set }) => parseJobFile(jobText, fileName, set).job.spec,
   );
-  const soFar = history && trainedSoFar(history, saved.resolved);
-  const trained = soFar && !isDeepStrictEqual(before?.train, now?.train) ? soFar : { fixed: saved.resolved.stages };
-  const prepared = await prepareAgain({ ...options, overrides: { ...options.overrides, trained } }, saved);
+  const trained = history && trainedSoFar(history);
+  const prepared = await prepareAgain(options, saved, trained);
   requireSameJob(saved, prepared);
-  if (!soFar || history.events.length === 0) return { prepared, history, changes: saved.changes };
-  if (trained === soFar)
-    for (const { name } of soFar.fixed) options.warn?.(`stage "${name}" has ended, and keeps its settings`);
+  if (!trained || history.events.length === 0) return { prepared, history, changes: saved.changes };
+  if (!isDeepStrictEqual(before?.train, now?.train))
+    for (const { name } of saved.resolved.stages.slice(0, trained.endedStages))
+      options.warn?.(`stage "${name}" has ended, and keeps its settings`);
   const changes = [...(saved.changes ?? []), ...changesBetween(saved.resolved, prepared.job)];
-  return { prepared: withStageKeys(prepared, changes, soFar.fixed.length), history, changes };
+  return { prepared: withStageKeys(prepared, changes, trained.endedStages), history, changes };
 }
 
 /** Lets a corrected run without a checkpoint find its ended stages in the cache, and no other stage. */
@@ -86,9 +86,6 @@ function withStageKeys(prepared: PreparedJob, changes: readonly SettingChange[],
     plan: { ...plan, stages, facts: jobSettingsDigest({ ...job, train }, modalityOf(job.task).rules) },
   };
 }
-
-/** These settings are part of the engine class instead of the job digest. */
-const engineFields = ['gpus', 'products', 'compile'] as const;
 
 /** Returns the reason if the earlier job is not continued. */
 async function continueEarlier(options: RunPreparation): Promise<PreparedRun | string> {

@@ -2,9 +2,9 @@
 // with the job, and which starts only after the job is prepared.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
-import { affectsWeights, type TrainedSoFar } from '@thaw/job/corrections.ts';
+import type { TrainedSoFar } from '@thaw/job/corrected-stages.ts';
+import { affectsWeights } from '@thaw/job/corrections.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
-import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readEventLines } from '@thaw/results/run-files.ts';
@@ -49,13 +49,13 @@ export function latestStage(history: RunHistory): number {
   return Math.max(0, ...eventsOfKind(history, 'stageStarted').map(({ stage }) => stage));
 }
 
-export function trainedSoFar(history: RunHistory, { stages }: ResolvedJob): TrainedSoFar {
+export function trainedSoFar(history: RunHistory): TrainedSoFar {
   const reused = eventsOfKind(history, 'stageReused').map(({ stage }) => stage + 1);
-  const fixed = stages.slice(0, Math.max(latestStage(history), ...reused));
+  const endedStages = Math.max(latestStage(history), ...reused);
   const { step = 0, schedule } = history.checkpoints[0]?.checkpoint ?? {};
-  if (schedule?.cursor.stage !== fixed.length) return { fixed };
+  if (schedule?.cursor.stage !== endedStages) return { endedStages };
   const { epochInStage, stageFirstStep, step: before } = schedule.cursor;
-  return { fixed, begun: { epochs: epochInStage + 1, steps: Math.max(step, before + 1) - stageFirstStep + 1 } };
+  return { endedStages, begun: { epochs: epochInStage + 1, steps: Math.max(step, before + 1) - stageFirstStep + 1 } };
 }
 
 /** The last epoch that was shown as the best, unless a correction has replaced it since. */
