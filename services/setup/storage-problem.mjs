@@ -9,8 +9,8 @@ import { escapesFolder } from './leads-out.mjs';
 
 /** What each error code means, and what to do about it. */
 const meanings = {
-  ENOSPC: ['no space is left on the device', 'free some and run again'],
-  EDQUOT: ['the disk quota is used up', 'free some space and run again'],
+  ENOSPC: ['no space is left on the device', 'free some space'],
+  EDQUOT: ['the disk quota is used up', 'free some space'],
   EACCES: ['permission denied', 'the user that runs thaw needs write access there'],
   EPERM: ['not permitted', 'the user that runs thaw needs write access there'],
   EROFS: ['the file system is read-only', 'use a writable folder'],

@@ -118,10 +118,7 @@ describe('thaw run with bad input', { skip: await skipWithoutEngine() }, () => {
       await writeFile(path.join(folder, 'disk', 'ballast'), Buffer.alloc(900_000));
       const full = await runThaw(['run', 'job.yaml', '--out', 'disk/out'], { cwd: folder });
       assert.equal(full.status, 1);
-      assert.match(
-        oneLine(full.stderr),
-        /error \[StorageFailed\] .*: no space is left on the device; free some and run again/,
-      );
+      assert.match(oneLine(full.stderr), /error \[StorageFailed\] .*: no space is left on the device; free some space/);
       await disk.makeReadOnly();
       const locked = await runThaw(['run', 'job.yaml', '--out', 'disk/new'], { cwd: folder });
       assert.equal(locked.status, 1);

@@ -25,7 +25,7 @@ export const errorCatalogue = {
   SampleUnavailable: {
     retryable: false,
     summary: "A sample's object is archived, deleted, replaced or denied. Training skips it as a bad sample.",
-    remedy: 'Restore the object or its permissions. A replaced object needs a new run.',
+    remedy: 'Restore the object or its permissions. To train on a replaced object, restart with `--overwrite`.',
   },
   NotUploaded: {
     retryable: true,
@@ -58,7 +58,7 @@ export const errorCatalogue = {
     summary: 'The destination contains another job, or an input of the command.',
     remedy:
       'Choose another `--out`, replace the trained model with `--overwrite` (other files are never touched), ' +
-      'or finish the run with `--resume`. If the message names an input, choose another destination.',
+      'or finish the run with `thaw run --resume OUT`. If the message names an input, choose another destination.',
   },
   NotRunning: {
     retryable: false,
@@ -92,8 +92,7 @@ export const errorCatalogue = {
   EngineUnavailable: {
     retryable: false,
     summary: 'The compute engine, one of its kernels, or the requested GPU is missing.',
-    remedy:
-      'Run `thaw doctor` to see what is missing. To train on the CPU, set `trainers.gpus: 0` and restart with `--overwrite`.',
+    remedy: 'Run `thaw doctor` to see what is missing. To train on the CPU, restart with `--gpus 0 --overwrite`.',
   },
   EngineClassMismatch: {
     retryable: false,
@@ -114,13 +113,14 @@ export const errorCatalogue = {
   SweepFailed: {
     retryable: false,
     summary: 'More trials of a sweep failed than failuresMax allows.',
-    remedy: 'The message reports the first failure. Fix it and use `--resume`, or remove the failing values.',
+    remedy:
+      'The message reports the first failure. Fix its cause and run `thaw run --resume OUT`, or remove the failing values and restart with `--overwrite`.',
   },
   NonFinite: {
     retryable: false,
     summary: 'A gradient, loss or weight became NaN or infinite.',
     remedy:
-      'Lower the `learningRate` that the message names, and run `thaw run --resume OUT`. For a rare bad step, set `train.gradientClip` or `train.onNonFinite: skipStep` instead.',
+      'Lower the `learningRate` that the message names, and run `thaw run --resume OUT`. For a rare bad step, set `train.gradientClip.norm` or `train.onNonFinite: skipStep` instead.',
   },
   ExportDiffers: {
     retryable: false,

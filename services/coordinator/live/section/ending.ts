@@ -33,9 +33,9 @@ function pathFacts({ status, out }: LiveData): Fact[] {
 
 function nextFacts({ status: { state, reason, name }, out, isOutElsewhere }: LiveData): Fact[] {
   if (isOutElsewhere) return [['to download', codeMarkup(`thaw results ${name}`)]];
-  // Changing the samples or the limit changes the job, so the run could not be resumed.
-  const canResume = state !== 'Succeeded' && reason !== 'TooManyBadSamples';
-  return canResume ? [['to resume', codeMarkup(`thaw run --resume ${shellWord(out)}`)]] : [];
+  if (state === 'Succeeded') return [];
+  const term = reason === 'TooManyBadSamples' ? 'to resume after raising data.maxBadSamples' : 'to resume';
+  return [[term, codeMarkup(`thaw run --resume ${shellWord(out)}`)]];
 }
 
 function codeMarkup(text: string): Markup {

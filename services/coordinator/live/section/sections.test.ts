@@ -168,7 +168,10 @@ test('a finished run shows its output paths and next steps', () => {
     textOf(endingMarkup(data({}, bad))),
     /^Failed \[OutOfMemory\] too large events .* thaw run --resume '\/out\/a b'$/,
   );
-  assert.doesNotMatch(textOf(endingMarkup(data({}, { ...bad, reason: 'TooManyBadSamples' }))), /--resume/);
+  assert.match(
+    textOf(endingMarkup(data({}, { ...bad, reason: 'TooManyBadSamples' }))),
+    /data\.maxBadSamples thaw run --resume/,
+  );
   assert.match(textOf(endingMarkup(data({ isOutElsewhere: true }, bad))), /thaw results digits$/);
 });
 
