@@ -1,4 +1,5 @@
-// Preloaded into trainers by engine-fault.ts. Applies the control file's fault before each graph run or download.
+// Preloaded into trainers by engine-fault.ts. Applies the control file's fault before each graph run or download,
+// or that of the trainer's node, which it has for life.
 
 const { existsSync, readFileSync, writeFileSync } = require('node:fs');
 const Module = require('node:module');
@@ -23,8 +24,19 @@ Worker.prototype.postMessage = function (message, ...rest) {
   return postMessage.call(this, message, ...rest);
 };
 
+const readFault = () => JSON.parse((existsSync(file) && readFileSync(file, 'utf8')) || '{}');
+const node = process.env.THAW_TRAINER_NAME && readFault().node;
+/** Longer than the hang timeout. */
+let compileMilliseconds = node === 'longCompile' ? 70_000 : 0;
+// A CPU has no driver, so a math function gives the other results.
+const { exp } = Math;
+if (node === 'otherDriver') Math.exp = (x) => exp(x) * (1 + Number.EPSILON);
+
 function applyFault() {
-  const { effect, pid = process.pid, when } = JSON.parse((existsSync(file) && readFileSync(file, 'utf8')) || '{}');
+  if (node === 'noDevice') effects.error();
+  sleep(compileMilliseconds);
+  compileMilliseconds = 0;
+  const { effect, pid = process.pid, when } = readFault();
   if (pid === process.pid && when?.every(([at, value]) => board[at] === value)) effects[effect]();
 }
 
@@ -32,6 +44,8 @@ function triggering(library) {
   return {
     func(name, ...signature) {
       const run = library.func(name, ...signature);
+      // Another version has no cached determinism check, so the trainer computes while it loads, as on a new node.
+      if (name === 'TF_Version' && node) return () => `${run()}-other`;
       if (name !== 'TFE_TensorHandleResolve' && name !== 'TF_SessionRun') return run;
       const faulty = (...args) => {
         applyFault();

@@ -13,6 +13,14 @@ export interface EngineFault {
   readonly pid?: number;
 }
 
+/** The faults of the trainers that start while the control file has nodeFaultText(). */
+export const nodeFaults = ['noDevice', 'otherDriver', 'longCompile'] as const;
+export type NodeFault = (typeof nodeFaults)[number];
+
+export function nodeFaultText(node: NodeFault): string {
+  return JSON.stringify({ node });
+}
+
 export const engineFaultPreload = path.join(repositoryRoot, 'test/support/engine-fault.cjs');
 
 /** The variables with which a trainer follows a control file. It is healthy while the file is missing or empty. */

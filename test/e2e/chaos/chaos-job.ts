@@ -1,7 +1,10 @@
 // The job for fault injection. It runs in seconds, but has every kind of state that must be transferred: optimizer
 // slots, EMA weights, batch norm statistics, a second stage, augmented views and mid-epoch checkpoints.
 
+import { readdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
 import { type Fields, writeTinyJob } from '../../support/fixtures/tiny-job.ts';
+import { type SimulatedBucket, startSimulatedBucket } from '../../support/s3/simulated-bucket.ts';
 
 export const stepsPerEpoch = 9;
 const perClass = 60;
@@ -49,4 +52,14 @@ const changes = ({ epochs, localSteps = 1 }: ChaosJob): Fields => ({
 
 export async function writeChaosJob(folder: string, job: ChaosJob): Promise<void> {
   await writeTinyJob(folder, { images: { perClass }, changes: changes(job) });
+}
+
+/** The overrides with which the job reads the bucket of serveImages(), and tolerates a denied prefix. */
+export const fromBucket = ['data.source=s3://data/images', 'data.maxBadSamples=0.6'];
+
+export async function serveImages(folder: string): Promise<SimulatedBucket> {
+  const objects = new Map<string, Buffer>();
+  for (const file of (await readdir(path.join(folder, 'images'), { recursive: true })).sort())
+    if (file.endsWith('.png')) objects.set(`images/${file}`, await readFile(path.join(folder, 'images', file)));
+  return startSimulatedBucket({ objects, clips: 0, classes: 1, videos: [], clipBytes: 1, latencyMilliseconds: 0 });
 }

@@ -8,11 +8,11 @@ import { seededRandom } from '../../sim/random.ts';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../../support/needed-parts.ts';
 import { writeChaosJob } from './chaos-job.ts';
-import type { Fault } from './fault.ts';
+import type { Fault, Trigger } from './fault.ts';
 import { scaleTo } from './faults/scale.ts';
 import { killAll, killBroker, killCoordinator, killOne, stopOne } from './faults/signals.ts';
 import { type Played, play } from './play.ts';
-import type { Schedule, Trigger } from './schedule.ts';
+import type { Schedule } from './schedule.ts';
 
 const seed = 7;
 

@@ -12,8 +12,16 @@ export interface InjectedFault {
   readonly healed: Promise<void>;
 }
 
+export type Trigger = { readonly delayMilliseconds: number } & (
+  | { readonly step: number }
+  /** The n-th event of that kind, from 1. */
+  | { readonly event: string; readonly nth: number }
+);
+
 export interface Fault {
   readonly kind: string;
+  /** Set if the fault has an effect only at this time. */
+  readonly when?: Trigger;
   /** False if this machine or user cannot inject the fault. */
   isPossible(): Promise<boolean>;
   /** Returns null if the fault has no target. */

@@ -4,10 +4,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { slowSteps } from '../../support/pacing.ts';
 import type { Step } from '../../support/step-log.ts';
+import type { Trigger } from './fault.ts';
 import { type Event, type RunOptions, RunUnderTest } from './run-under-test.ts';
-import { type Planned, type Schedule, type Trigger, triggerText } from './schedule.ts';
+import { type Planned, type Schedule, triggerText } from './schedule.ts';
 
-export interface PlayOptions extends Omit<RunOptions, 'trainers' | 'env'> {
+export interface PlayOptions extends Omit<RunOptions, 'trainers'> {
   /** Slows training from a step until a trigger, so that a short job cannot finish before the trigger. */
   readonly slow?: { readonly from: number; readonly milliseconds?: number; readonly until: Trigger };
 }
@@ -22,6 +23,7 @@ export interface Happened {
 }
 
 export interface Played {
+  readonly out: string;
   readonly happened: readonly Happened[];
   readonly steps: readonly Step[];
   readonly events: readonly Event[];
@@ -41,7 +43,7 @@ const resumesMax = 5;
 
 export async function play({ trainers, planned }: Schedule, options: PlayOptions): Promise<Played> {
   const slow = options.slow && { ...options.slow, ...(await slowSteps(options.folder, options.slow)) };
-  const run = new RunUnderTest({ ...options, trainers, env: slow?.env });
+  const run = new RunUnderTest({ ...options, trainers, env: { ...options.env, ...slow?.env } });
   const started = performance.now();
   await run.start();
   const reader = readSteps(run);
@@ -55,6 +57,7 @@ export async function play({ trainers, planned }: Schedule, options: PlayOptions
     const end = await Promise.race([finished, late, Promise.all(faults).then(() => finished)]);
     const { events } = run;
     return {
+      out: run.out,
       happened: happened.sort((a, b) => a.at - b.at),
       steps: run.steps.first(),
       events,

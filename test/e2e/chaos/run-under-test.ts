@@ -34,6 +34,8 @@ export interface RunOptions {
   readonly ownDisks: boolean;
   /** Whether the trainers are on two nodes, and so have nats-servers of their own. */
   readonly hasNodes?: boolean;
+  /** Overrides of the job file's fields. */
+  readonly set?: readonly string[];
   /** Further variables for the run. */
   readonly env?: NodeJS.ProcessEnv | undefined;
 }
@@ -70,7 +72,8 @@ export class RunUnderTest {
       if (this.#options.ownDisks) this.#disks.push(await mountSmallDisk(folder, diskMegabytes));
     }
     await ownCache(this.cache);
-    await this.#run('job.yaml', '--trainers', String(this.#options.trainers), '--out', this.out);
+    const overrides = (this.#options.set ?? []).flatMap((field) => ['--set', field]);
+    await this.#run('job.yaml', ...overrides, '--trainers', String(this.#options.trainers), '--out', this.out);
   }
 
   async resume(): Promise<void> {
@@ -120,6 +123,11 @@ export class RunUnderTest {
     return this.#over.signal.aborted;
   }
 
+  /** False also while a stopped run waits to be resumed. */
+  get isRunning(): boolean {
+    return !this.isOver && !this.#isEnded;
+  }
+
   get pid(): number {
     return this.#now().pid;
   }
@@ -155,7 +163,7 @@ export class RunUnderTest {
   async inNetwork(program: string, ...args: string[]): Promise<string> {
     return inNetworkOf(this.pid, program, ...args).catch((thrown: Error) => {
       // The process may be gone shortly before its exit is reported.
-      const isGone = this.isOver || this.#isEnded || thrown.message.includes('cannot open /proc/');
+      const isGone = !this.isRunning || thrown.message.includes('cannot open /proc/');
       if (isGone) return '';
       throw thrown;
     });

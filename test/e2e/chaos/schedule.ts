@@ -2,7 +2,7 @@
 // evaluation, a stored state or a new generation.
 
 import { type SeededRandom, seededRandom } from '../../sim/random.ts';
-import type { Fault } from './fault.ts';
+import type { Fault, Trigger } from './fault.ts';
 
 export interface Planned {
   readonly fault: Fault;
@@ -10,12 +10,6 @@ export interface Planned {
   /** The fault's own random number generator. */
   readonly random: SeededRandom;
 }
-
-export type Trigger = { readonly delayMilliseconds: number } & (
-  | { readonly step: number }
-  /** The n-th event of that kind, from 1. */
-  | { readonly event: string; readonly nth: number }
-);
 
 export interface Schedule {
   readonly seed: number;
@@ -39,11 +33,14 @@ export function drawSchedule(seed: number, faults: readonly Fault[], steps: numb
   const random = seededRandom(seed, 'faults');
   const count = random.between(1, faultsMax);
   const trainers = random.between(1, trainersMax);
-  const planned = Array.from({ length: count }, (_, i) => ({
-    fault: random.pick(faults),
-    when: drawTrigger(random, steps),
-    random: seededRandom(seed * faultsMax + i, 'pace'),
-  }));
+  const planned = Array.from({ length: count }, (_, i) => {
+    const fault = random.pick(faults);
+    return {
+      fault,
+      when: fault.when ?? drawTrigger(random, steps),
+      random: seededRandom(seed * faultsMax + i, 'pace'),
+    };
+  });
   return { seed, trainers, planned };
 }
 

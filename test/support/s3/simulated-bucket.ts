@@ -15,6 +15,8 @@ export interface BucketOptions {
   /** Returns another key for a clip. */
   readonly keyOf?: (clip: number) => string;
   readonly videos: readonly Buffer[];
+  /** Further objects, by key. */
+  readonly objects?: ReadonlyMap<string, Buffer>;
   /** Each clip is padded to this size. */
   readonly clipBytes: number;
   readonly latencyMilliseconds: number;
@@ -30,6 +32,8 @@ export interface BucketFaults {
   readonly stalled?: number;
   /** Requests for objects with this HTTP method get 403. */
   readonly deniedMethod?: string;
+  /** Requests for objects whose key starts with this get 403. */
+  readonly deniedPrefix?: string;
   /** The keys of objects in an archive tier that the listing does not show. */
   readonly archived?: readonly string[];
   /** Whether the connection from this port is reset. */
@@ -60,6 +64,7 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
     keyOf = (i) => `clips/class${i % classes}/${i}.mp4`,
   } = options;
   const objects = new Map<string, number | Buffer>(Array.from({ length: clips }, (_, i) => [keyOf(i), i]));
+  for (const [key, bytes] of options.objects ?? []) objects.set(key, bytes);
   const counts = { downloads: 0, refused: 0, stalled: 0, uploads: 0, uploadedBytes: 0, featureBytes: 0 };
   let [keys, requests] = [[...objects.keys()].sort(), 0];
   const sizeOf = (key: string): number => (objects.get(key) as Partial<Buffer>).length ?? clipBytes;
@@ -77,13 +82,14 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
     // Multiples of the golden ratio spread the faults and latencies evenly, without a random seed.
     const draw = (++requests * 0.618_033_988_75) % 1;
     const [body] = await Promise.all([buffer(request), delay(bucket.latencyMilliseconds * (0.5 + draw))]);
-    const { refused = 0, stalled = 0, deniedMethod, archived, isCutOff } = bucket.faults;
+    const { refused = 0, stalled = 0, deniedMethod, deniedPrefix, archived, isCutOff } = bucket.faults;
     if (isCutOff?.(request.socket.remotePort ?? 0)) return response.destroy();
     counts.refused += Number(draw < refused);
     if (draw < refused) return refuse(503, 'SlowDown');
     const key = decodeURIComponent(pathname.split('/').slice(2).join('/'));
     if (key === '') return response.end(listing(keys, searchParams, sizeOf));
-    if (request.method === deniedMethod) return refuse(403, 'AccessDenied');
+    if (request.method === deniedMethod || (deniedPrefix && key.startsWith(deniedPrefix)))
+      return refuse(403, 'AccessDenied');
     if (archived?.includes(key)) return refuse(403, 'InvalidObjectState');
     if (searchParams.has('X-Amz-Signature')) bucket.presigned.add(key);
     if (request.method === 'PUT') {

@@ -1,6 +1,8 @@
 // Lists all faults, and finds those that this machine and user can inject.
 
+import type { SimulatedBucket } from '../../../support/s3/simulated-bucket.ts';
 import type { Fault } from '../fault.ts';
+import { deniedPrefix } from './denied-prefix.ts';
 import { engineFaults } from './engine.ts';
 import { fullCache, fullOutput } from './full-disk.ts';
 import { lateLink } from './late-link.ts';
@@ -32,10 +34,12 @@ const allFaults: readonly Fault[] = [
 ];
 
 /** Lists the faults in a fixed order, so a seed selects the same faults on machines with equal capabilities. */
-export async function possibleFaults(): Promise<{ readonly possible: readonly Fault[]; readonly missing: string[] }> {
+export async function possibleFaults(
+  bucket: SimulatedBucket,
+): Promise<{ readonly possible: readonly Fault[]; readonly missing: string[] }> {
   const possible: Fault[] = [];
   const missing = new Set<string>();
-  for (const fault of allFaults) {
+  for (const fault of [...allFaults, deniedPrefix(bucket)]) {
     if (await fault.isPossible()) possible.push(fault);
     else missing.add(fault.kind);
   }
