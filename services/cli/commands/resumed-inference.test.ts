@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, it, type TestContext } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
@@ -9,6 +10,7 @@ import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { writeObject } from '@thaw/fetching/write-object.ts';
 import { openEmbedder } from '@thaw/inference/embeddings/embedder.ts';
 import { openEmbeddingSet } from '@thaw/inference/embeddings/embedding-files.ts';
+import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
@@ -110,6 +112,26 @@ it('a resumed prediction uses no result of another model', async (context) => {
   const { computed, stderr } = await thaw(context, 'predict other images --csv d.csv');
   assert.deepEqual([computed, existsSync(path.join(cwd, 'd.csv.partial'))], [90, false]);
   assert.match(stderr, /^ignoring 32 results/);
+});
+
+it('a prediction that release 0.5.0 has begun continues', async (context) => {
+  const { name, task, weightsDigest, labels, preprocessing, loss, labelForm } = await openTrainedModel(`${cwd}/out`);
+  const model = { name, task, weightsDigest, labels, preprocessing, temperature: 1, loss, labelForm };
+  const sample = 'images/circle/000.png';
+  const { size, mtimeMs } = await stat(path.join(cwd, sample));
+  const common = hash('sha256', JSON.stringify(['0.5.0+18979d79ce', { model }]));
+  const key = hash(
+    'sha256',
+    JSON.stringify([common, sample, `${cwd}/${sample} ${size} ${mtimeMs}`, null, null]),
+    'base64url',
+  );
+  const line = JSON.stringify({ key, result: { name: sample, fields: { label: 'saved' } } });
+  await writeFiles(cwd, { 'released.csv.partial/results-0123456789abcdef.jsonl': line });
+  await thaw(context, 'predict out images --csv released.csv', { stopAt: 2 });
+  const { computed, stderr } = await thaw(context, 'predict out images --csv released.csv');
+  assert.equal(computed, 90 - 32 - 1);
+  assert.doesNotMatch(stderr, /ignoring/);
+  assert.match(String(await read('released.csv')), /000\.png","saved"/);
 });
 
 it('the parts of a prediction have every row once, and those of embeddings may be empty', async (context) => {

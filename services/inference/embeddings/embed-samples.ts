@@ -72,7 +72,8 @@ export async function embedSamples(
   };
   downloads.expect(samples);
   const journal: EmbeddingJournal = await ResultJournal.open(work, output, samples, {
-    embedder: embedder.digest,
+    task: embedder.task,
+    settings: { embedder: embedder.digest },
   });
   const computing = {
     network: embedder,

@@ -12,7 +12,7 @@ import type { InferenceContext } from '../inference-context.ts';
 import type { InputPart } from '../inputs/input-parts.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import type { JournalFolder, OutputFile } from './output-file.ts';
-import { resultKeys } from './result-keys.ts';
+import { type ResultSource, releasedKeys, resultKeys } from './result-keys.ts';
 
 /** A result waits at most this long for others to share its segment. A kill loses only the waiting results. */
 const waitMilliseconds = 1000;
@@ -62,20 +62,20 @@ export class ResultJournal<Result> {
   #timer: NodeJS.Timeout | undefined;
   #saving: Promise<void> = Promise.resolve();
 
-  /** Finds the results of earlier attempts. `settings` identifies the model and the options that affect results. */
+  /** Finds the results of earlier attempts. */
   static async open<Result>(
     context: InferenceContext,
     output: OutputFile,
     samples: readonly NamedFile[],
-    settings: object,
+    source: ResultSource,
   ) {
-    const keys = await resultKeys(context, samples, settings);
+    const keys = await resultKeys(context, samples, source);
     const journal = new ResultJournal<Result>(
       context,
       output,
       new Map(samples.map((one, i) => [one, keys[i] as string])),
     );
-    await journal.#restore();
+    await journal.#restore(source);
     context.onUnfinished(() => journal.#keep('resume'));
     return journal;
   }
@@ -197,23 +197,25 @@ export class ResultJournal<Result> {
     if (run) yield run;
   }
 
-  async #restore(): Promise<void> {
+  async #restore(source: ResultSource): Promise<void> {
     for (const folder of [this.#output.finished, this.#output.partial])
       for (const name of await folder.list())
         if (segmentNames.test(name)) this.#saved.push({ folder, name, text: null });
     if (this.#saved.length === 0) return;
-    const wanted = new Set(this.#keys.values());
     const index = async (segment: Segment): Promise<void> => {
-      for (const key of (await this.#read(segment)).keys()) {
-        if (wanted.has(key)) this.#segmentOf.set(key, segment);
-        else this.#stale += 1;
-      }
+      for (const key of (await this.#read(segment)).keys()) this.#segmentOf.set(key, segment);
     };
     for await (const _ of pMapIterable(this.#saved, index, { concurrency: concurrentReads }));
+    const countStale = (): number =>
+      this.#segmentOf.size - new Set(this.finished().map((one) => this.#keys.get(one))).size;
+    if (countStale() > 0)
+      for (const [sample, key] of await releasedKeys(this.#context, this.remaining(), source))
+        if (this.#segmentOf.has(key)) this.#keys.set(sample, key);
+    this.#stale = countStale();
     const shown = this.#shownFolders();
     if (this.#stale > 0)
       this.#report(
-        `ignoring ${plural(this.#stale, 'result')} in ${shown}: the model, the inputs, the options or Thaw's version changed`,
+        `ignoring ${plural(this.#stale, 'result')} in ${shown}: the model, the inputs, the options or Thaw's computation changed`,
       );
     if (this.count > 0) this.#report(`resuming with ${this.count} of ${this.#keys.size} results from ${shown}`);
   }

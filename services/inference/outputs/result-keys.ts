@@ -5,15 +5,62 @@ import { hash } from 'node:crypto';
 import path from 'node:path';
 import { digestOfFile } from '@thaw/common/data/digest-of-file.ts';
 import { statSample } from '@thaw/common/data/frames/frame-folder.ts';
-import { version } from '@thaw/common/system/version.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
+import { numericsVersion } from '@thaw/job/settings-digests.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import type { NamedFile } from '../inputs/named-file.ts';
+import { fromStdin, type NamedFile } from '../inputs/named-file.ts';
 
-/** Returns the samples' keys in order. `settings` identifies the model and the options that affect results. */
-export async function resultKeys(
+export interface ResultSource {
+  readonly task: TaskName;
+  /** Identifies the model and the options that affect results. */
+  readonly settings: object;
+}
+
+/** Increment it when a saved result gets other fields, or when the same model outputs give another result. */
+const resultsVersion = 1;
+
+/** Returns the samples' keys in order. */
+export function resultKeys(
   context: InferenceContext,
   samples: readonly NamedFile[],
+  { task, settings }: ResultSource,
+): Promise<string[]> {
+  return keysOf(context, samples, versionOf(task), settings);
+}
+
+/** Release 0.5.0 had its build in the keys, in place of the versions that determine a result. */
+const releasedBuild = '0.5.0+18979d79ce';
+
+/** The versions under which that release's results are still right, and for which samples. */
+const sameAsReleased: Readonly<Record<string, (sample: NamedFile) => boolean>> = {
+  'results 1, numerics 2, pictures 2': () => true,
+  'results 1, numerics 2, texts 1': () => true,
+  // Clips of AVI files could be gray. A member of a tar shard or a piped video may be one.
+  'results 1, numerics 2, clips 4': ({ name, file, piece }) =>
+    !piece && name !== fromStdin && !/\.(avi|divx)$/i.test(file),
+};
+
+/** Returns the keys of release 0.5.0 for the samples whose results have not changed since. */
+export async function releasedKeys(
+  context: InferenceContext,
+  samples: readonly NamedFile[],
+  { task, settings }: ResultSource,
+): Promise<Map<NamedFile, string>> {
+  const unchanged = samples.filter(sameAsReleased[versionOf(task)] ?? (() => false));
+  const keys = await keysOf(context, unchanged, releasedBuild, settings);
+  return new Map(unchanged.map((sample, index) => [sample, keys[index] as string]));
+}
+
+function versionOf(task: TaskName): string {
+  return `results ${resultsVersion}, numerics ${numericsVersion}, ${modalityOf(task).rules}`;
+}
+
+async function keysOf(
+  context: InferenceContext,
+  samples: readonly NamedFile[],
+  version: string,
   settings: object,
 ): Promise<string[]> {
   // A model from a bucket has its tokenizer in the temporary folder, which differs in each attempt.

@@ -64,8 +64,8 @@ export async function predictInputs(
   downloads.expect(samples);
   const view = new PredictionView(world, result, options);
   context.onUnfinished(() => view.printTable());
-  const journal =
-    output && (await ResultJournal.open<SavedPrediction>(context, output, samples, settingsOf(result, options)));
+  const source = { task: result.task, settings: settingsOf(result, options) };
+  const journal = output && (await ResultJournal.open<SavedPrediction>(context, output, samples, source));
   for await (const saved of journal?.results() ?? []) {
     for (const [sample, prediction] of saved) {
       regions?.reserveName?.(sample);
