@@ -24,10 +24,11 @@ export function addRound(location: Location, sums: EpochSums__Output, outcome: R
 }
 
 function tooLarge({ runtime, directive }: Location, step: number, sum: { name: string; total: number }): ThawError {
+  const value = sum.total / fixedPointScale;
+  const found = Number.isFinite(value) ? `has diverged, and adds up to ${value.toPrecision(2)}` : `is ${value}`;
   return new ThawError(
     'NonFinite',
-    `stage "${runtime.stage.name}", step ${step}: the ${sum.name} of this epoch adds up to ${sum.total / fixedPointScale}; ` +
-      `expected less than ${Number.MAX_SAFE_INTEGER / fixedPointScale}. A lower learningRate or gradientClip usually helps`,
+    `stage "${runtime.stage.name}", step ${step}: the ${sum.name} of this epoch ${found}`,
     { data: { stage: directive.stage, step } },
   );
 }

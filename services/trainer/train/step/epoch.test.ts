@@ -331,7 +331,7 @@ test('an epoch fails if the loss is too large to accumulate, even though it is f
   const { trained } = anEpoch({ agreed: () => ({ loss: 2 ** 28 }) });
   await assert.rejects(trained, {
     code: 'NonFinite',
-    message: /^stage "head", step 2: the loss .* 536870912; .* 536870911\.9/,
+    message: /^stage "head", step 2: the loss .* 5\.4e\+8$/,
   });
 });
 
