@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { smallBucket } from '@thaw/datasets/remote/testing/small-bucket.ts';
@@ -204,6 +204,11 @@ it('thaw predict shows the best detection score if no object reaches the confide
   assert.match(world.stdoutText(), /\nboxes\/shapes\/000\.png +\(nothing\) +best score 0\.\d+\n$/);
   assert.match(world.stderrText(), /^no detection .* 0\.9 .*--score 0\.\d+\n$/);
   assert.deepEqual([await readdir(path.join(folder, 'drawn')), left()], [['000.png'], []]);
+  await cp(path.join(folder, 'boxes/shapes/000.png'), path.join(folder, 'photos/000.png'));
+  const drawInside = (name: string) => predict('boxes/out', 'photos', '--json', '--draw', `photos/${name}`);
+  assert.equal((await drawInside('drawn')).stdoutText(), (await drawInside('drawn')).stdoutText());
+  await cp(path.join(folder, 'photos/000.png'), path.join(folder, 'photos/own/000.png'));
+  await assert.rejects(drawInside('own'), { code: 'OutputConflict' });
   const byDefault = () => predict('boxes/out', 'boxes/shapes/000.png');
   assert.match((await byDefault()).stderrText(), / 0\.4 or more/);
   await writeFile(path.join(folder, 'boxes/out/thresholds.json'), '{"version": 1, "confidence": 0.05}');

@@ -8,6 +8,7 @@ import { after, it } from 'node:test';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
+import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
@@ -92,6 +93,27 @@ const jobWith = (setting: string) => jobFiles(world, parseJobFile(aTinyJob(), 'j
 
 it('a run may read the files in its output folder that it does not replace', () =>
   requireRunDestination(world, at('out'), jobWith('data.source=out/images')));
+
+for (const [data, out] of [
+  ['flat', 'flat/run'],
+  ['nested', 'nested/out/run'],
+] as const) {
+  it(`the output folder ${out} does not become part of its dataset`, async () => {
+    await cp(at('images'), at(data), { recursive: true });
+    await cp(at('out'), at(out), { recursive: true });
+    await writeFiles(cwd, { [`${out}.log`]: 'log' });
+    const source = `data.source=${data}`;
+    await requireRunDestination(world, at(out), jobWith(source));
+    const again = await prepareJob({
+      jobText: aTinyJob(),
+      fileName: 'job.yaml',
+      set: [source],
+      baseDir: cwd,
+      cacheDirectory,
+    });
+    assert.deepEqual([again.manifest.digest, again.plan.warnings], [prepared.manifest.digest, prepared.plan.warnings]);
+  });
+}
 
 it('a recurring job may start from its served model, but not from an old run that it removes', async () => {
   const old = 'daily-300101-000000';

@@ -1,7 +1,6 @@
 // Checks the output folder of a new local run or sweep, before its model and dataset are prepared.
 
 import path from 'node:path';
-import { uncheckedFileSources } from '@thaw/cluster/job-sources.ts';
 import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { refuseForeign, replacedPaths } from '@thaw/coordinator/output/output-folder.ts';
 import { runsOf } from '@thaw/coordinator/repeat/conclude-run.ts';
@@ -23,18 +22,7 @@ export async function requireOutputFolder(world: World, out: string, inputs: rea
 /** The same for all files of a job. */
 export async function requireRunDestination(world: World, out: string, given: JobFiles): Promise<void> {
   await requireOutputFolder(world, out, namedInputs(given));
-  const isInDataset = given.jobs
-    .flatMap(uncheckedFileSources)
-    .some(
-      ({ kind, location }) =>
-        kind === 'data' && isBelow(path.resolve(given.baseDirectory, location), path.dirname(out)),
-    );
-  const deletes = replacedPaths(out);
-  // A dataset that contains the output folder also lists the earlier run's reports, which the user wants replaced.
-  const reports = new Set(isInDataset ? deletes : []);
-  await protectInputs(world, { option, deletes }, async () =>
-    (await listedInputs(given, world.cacheDirectory)).filter((file) => !reports.has(file)),
-  );
+  await protectInputs(world, { option, deletes: replacedPaths(out) }, () => listedInputs(given, world.cacheDirectory));
 }
 
 interface NextRun {

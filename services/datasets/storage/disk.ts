@@ -1,15 +1,18 @@
-// The storage of this machine's file system. It follows symbolic links.
+// The storage of this machine's file system. It follows symbolic links, and skips the output folders of runs.
 
-import { type Dirent, readdirSync, realpathSync, statSync } from 'node:fs';
+import { type Dirent, existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { lstat, readdir, readFile, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { TextList } from '@thaw/common/data/columns.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { withReader } from '@thaw/tasks/modalities/read-content.ts';
 import { settledMilliseconds } from '../digests/digest-files.ts';
 import { type Entry, type FolderListing, isSystemEntry, type Storage, type WalkOptions } from './storage.ts';
+
+const { jobMark } = resultFiles('');
 
 export const disk: Storage = {
   isRemote: false,
@@ -49,22 +52,34 @@ function orNull<T>(work: () => T): T | null {
 
 async function walk(root: string, options: WalkOptions): Promise<FolderListing> {
   const [files, folders]: [TextList, string[]] = [new TextList(), []];
-  /** `above` contains the real paths of the ancestors, to detect symbolic link cycles. */
-  const visit = async (folder: string, above: readonly string[]): Promise<void> => {
+  /**
+   * `above` contains the real paths of the ancestors, to detect symbolic link cycles.
+   * Returns whether the folder has only outputs, like `out` in `out/NAME`.
+   */
+  const visit = async (folder: string, above: readonly string[]): Promise<boolean> => {
     const target = path.join(root, folder);
     const entries = await checkedEntries(target, options);
     const real = await realpath(target);
     if (above.includes(real))
       throw new ThawError('DataInvalid', `${options.field}: the link ${target} forms a cycle back to ${real}`);
-    for (const { name, isFolder } of entries) {
+    const listedBefore = files.length + folders.length;
+    for (const { name, isFolder } of withoutOutputs(target, entries)) {
       const found = folder === '' ? name : `${folder}/${name}`;
       (isFolder ? folders : files).push(found);
-      if (isFolder) await visit(found, [...above, real]);
+      if (isFolder && (await visit(found, [...above, real]))) folders.pop();
     }
     options.onListed?.(entries.filter(({ isFolder }) => !isFolder).length);
+    return entries.length > 0 && files.length + folders.length === listedBefore;
   };
   await visit('', []);
   return { files, folders };
+}
+
+/** A detached run has its log next to its output folder. */
+function withoutOutputs(folder: string, entries: readonly Entry[]): Entry[] {
+  const outputs = entries.filter(({ name, isFolder }) => isFolder && existsSync(path.join(folder, name, jobMark)));
+  const names = new Set(outputs.flatMap(({ name }) => [name, `${name}.log`]));
+  return entries.filter(({ name }) => !names.has(name));
 }
 
 /** Returns a folder's entries in byte order, without system entries. */

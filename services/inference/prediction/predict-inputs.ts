@@ -14,6 +14,7 @@ import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
+import { markDrawingFolder } from '../inputs/drawing-folders.ts';
 import { type InputPart, nameOfPart, samplesInPart } from '../inputs/input-parts.ts';
 import type { ListedFiles } from '../inputs/list-files.ts';
 import { inputKindOf, listInputs, listingOptions } from '../inputs/list-inputs.ts';
@@ -61,6 +62,9 @@ export async function predictInputs(
   const samples = samplesInPart(listed.files, part);
   const drawings = await drawingDestinations(context, result, options, samples);
   await protectInferenceInputs(context, [...tables, ...drawings], { model: out, names });
+  const imageFolders = modalityOf(result.task).windows ? [] : [options.draw, options.masks].flatMap((one) => one || []);
+  const inputs = names.map((name) => path.resolve(world.cwd, name));
+  for (const folder of imageFolders) await markDrawingFolder(folder, inputs);
   downloads.expect(samples);
   const view = new PredictionView(world, result, options);
   context.onUnfinished(() => view.printTable());
@@ -105,8 +109,7 @@ export async function predictInputs(
     };
     const ending = journalEnding(unreadable.isFailure(total, part), part);
     // Images are drawn only for computed samples, so archived results would keep a later command from drawing them.
-    const drawsImages = (options.draw || options.masks) && !modalityOf(result.task).windows;
-    await journal.finish(write, ending === 'archive' && drawsImages ? 'delete' : ending);
+    await journal.finish(write, ending === 'archive' && imageFolders.length > 0 ? 'delete' : ending);
   }
   if (options.json) writeText(world.stdout, errors);
   unreadable.end(total, part);
