@@ -10,6 +10,7 @@ import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { writeObject } from '@thaw/fetching/write-object.ts';
 import { openEmbedder } from '@thaw/inference/embeddings/embedder.ts';
 import { openEmbeddingSet } from '@thaw/inference/embeddings/embedding-files.ts';
+import { readLabeledData } from '@thaw/inference/inputs/labeled-data.ts';
 import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -82,11 +83,13 @@ for (const [command, name, files] of [
     it(`thaw ${command} ${folder}/${name} continues after Ctrl-C, and leaves only its output`, async (context) => {
       const { bucket, s3 } = await emptyBucket(context);
       const left = watchScratch(context);
-      await thaw(context, `${command} calm/${name}`);
+      // A CSV file in a subfolder has a column with the paths from there.
+      const calm = folder.startsWith('s3:') ? name : `calm/${name}`;
+      await thaw(context, `${command} ${calm}`);
       assert.equal((await thaw(context, `${command} ${folder}/${name}`, { s3, stopAt: 3 })).status, 130);
       const { computed, status } = await thaw(context, `${command} ${folder}/${name}`, { s3 });
       assert.deepEqual([computed, status, left()], [90 - 64, 0, []]);
-      assert.deepEqual(bucket.objects.get(name) ?? (await read(`${folder}/${name}`)), await read(`calm/${name}`));
+      assert.deepEqual(bucket.objects.get(name) ?? (await read(`${folder}/${name}`)), await read(calm));
       assert.equal(bucket.objects.size || (await readdir(path.join(cwd, folder))).length, files);
     });
   }
@@ -133,6 +136,34 @@ it('a prediction that release 0.5.0 has begun continues', async (context) => {
   assert.doesNotMatch(stderr, /ignoring/);
   assert.match(String(await read('released.csv')), /000\.png","saved"/);
 });
+
+for (const [input, csv, names] of [
+  ['odd/new.csv', 'odd/beside.csv', ['./-a.png', './=b.png']],
+  ['odd/new.csv', 'far/away/a.csv', ['./-a.png', './=b.png']],
+  ['odd', 'odd/inside.csv', ['odd/-a.png', 'odd/=b.png']],
+  ['odd/ids.csv', 'by-id.csv', ['one', 'two']],
+] as const) {
+  it(`the predictions for ${input} in ${csv} keep their names, and can be evaluated`, async (context) => {
+    await writeFiles(path.join(cwd, 'odd'), {
+      '-a.png': 'a',
+      '=b.png': 'b',
+      'new.csv': 'path,label,split\n-a.png,,unlabeled\n=b.png,circle,\n,circle,train\n',
+      'ids.csv': 'id,path\none,-a.png\ntwo,=b.png\n',
+    });
+    const { status, stderr } = await thaw(context, `predict out ${input} --csv ${csv}`);
+    assert.equal(status, 0, stderr);
+    assert.deepEqual(String(await read(csv)).match(/(?<=\n")[^"]+/g), names);
+    const { task, labels } = await openTrainedModel(`${cwd}/out`);
+    const { files } = await readLabeledData(csv, {
+      cwd,
+      cacheDirectory: `${cwd}/cache`,
+      task,
+      labels,
+      warn: assert.fail,
+    });
+    assert.deepEqual(files, [`${cwd}/odd/-a.png`, `${cwd}/odd/=b.png`]);
+  });
+}
 
 it('the parts of a prediction have every row once, and those of embeddings may be empty', async (context) => {
   const rowsOf = async (name: string) =>

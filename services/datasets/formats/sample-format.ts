@@ -67,6 +67,10 @@ export interface SampleReadOptions {
   readonly group?: string | undefined;
   /** If true, listed samples whose files are missing are skipped and reported. */
   readonly mayMiss?: boolean | undefined;
+  /** If true, a table's incomplete rows are skipped and reported, even without `mayMiss`. */
+  readonly mayLackValues?: boolean | undefined;
+  /** If true, a table's split column is not read, so that it may have any value. */
+  readonly ignoresSplits?: boolean | undefined;
   /** The data rules that a resumed run started with; absent for the current rules. */
   readonly dataRules?: EarlierRules | undefined;
   /** Stores samples extracted from a table or a large file. Without it, such samples refer to the containing file. */

@@ -48,7 +48,11 @@ export async function evaluateData(
 ): Promise<void> {
   const { world } = context;
   const result = await openModelAt(context, out);
-  const listed = await readLabeledData(data, {
+  const {
+    split,
+    missing = [],
+    ...listed
+  } = await readLabeledData(data, {
     ...listingOptions(context),
     fetching: downloadReporter(world),
     task: result.task,
@@ -64,13 +68,15 @@ export async function evaluateData(
   context.downloads.expect(files);
   await watchVideoLengths(context, files, result);
   const needsTokenizing = labelRulesOf(result.task).textLayout !== undefined;
-  const evaluation = await (needsTokenizing ? evaluateTexts : evaluate)(context, { ...work, samples: listed });
+  const scored = await (needsTokenizing ? evaluateTexts : evaluate)(context, { ...work, samples: listed });
+  const absent = missing.map((id) => ({ id, reason: 'the file does not exist' }));
+  const evaluation = { ...scored, badSamples: [...scored.badSamples, ...absent] };
   for (const sample of evaluation.badSamples) writeText(world.stderr, `${badSampleText(sample)}\n`);
   if (evaluation.count === 0) {
     throw new ThawError('DataInvalid', `DATA: none of ${listed.ids.length} samples can be decoded`);
   }
   const { name, task, testViews } = result;
-  const json = { name, data, ...(testViews && { testViews }), ...evaluation };
+  const json = { name, data, split, ...(testViews && { testViews }), ...evaluation };
   writeText(
     world.stdout,
     options.json ? `${JSON.stringify(json, null, 2)}\n` : evaluationText(evaluation, nounOf(task), testViews),

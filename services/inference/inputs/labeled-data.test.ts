@@ -23,7 +23,7 @@ before(async () => {
   }
   await writeFile(
     path.join(folder, 'list.csv'),
-    'path,label,split\nimages/dog/b.png,dog,train\nimages/cat/a.png,cat,test\n',
+    'path,label,split\nimages/dog/b.png,dog,validation\nimages/cat/a.png,cat,test\n',
   );
 });
 
@@ -53,6 +53,30 @@ for (const [data, expected] of [
     assert.ok(
       files.every((file, i) => file === path.join(folder, data.endsWith('.csv') ? '' : 'images', ids[i] as string)),
     );
+  });
+}
+
+const [cat, dog, kitten] = ['images/cat/a.png', 'images/dog/b.png', 'images/cat/sub/c.JPG'];
+
+for (const { what, rows, warning, split, missing } of [
+  {
+    what: 'three splits',
+    rows: [`${dog},emu,train`, `${kitten},cat,val`, `${cat},cat,test`],
+    split: 'test',
+    warning: /1 of 3/,
+  },
+  { what: 'no test split', rows: [`${dog},dog,train`, `${cat},cat,val`], split: 'validation', warning: /1 of 2/ },
+  { what: 'only training rows', rows: [`${cat},cat,train`], warning: /train split/ },
+  { what: 'a missing file', rows: [`${cat},cat,test`, 'gone.png,cat,test'], missing: ['gone.png'], warning: /^$/ },
+  { what: 'an empty label', rows: [`${cat},cat,test`, `${dog},,test`], warning: /skipping it/ },
+  { what: 'an invalid label', rows: [`${cat},cat,test`, `${dog},#N/A,test`], warning: /skipping it/ },
+]) {
+  it(`a table with ${what} is evaluated like a job's test set`, async () => {
+    await writeFile(path.join(folder, 'job.csv'), ['path,label,split', ...rows].join('\n'));
+    const warnings: string[] = [];
+    const data = await readLabeledData('job.csv', { ...options(['cat', 'dog']), warn: (one) => warnings.push(one) });
+    assert.deepEqual([data.ids, data.split, data.missing], [[cat], split, missing]);
+    assert.match(warnings.join(), warning);
   });
 }
 

@@ -1,5 +1,5 @@
 // Reads the DATA argument of `thaw evaluate`: a folder, CSV/JSONL file or example dataset that contains only the
-// model's classes. Every sample is used; a split column is ignored.
+// model's classes.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -24,6 +24,7 @@ import { asSource } from '@thaw/terminal/command/options.ts';
 import type { LabeledSamples } from '../process/messages.ts';
 import { isBucketAddress } from './input-buckets.ts';
 import { type ListingResources, listPieces } from './list-pieces.ts';
+import { type SampleChoice, scoredSamples } from './scored-samples.ts';
 
 export interface DataOptions extends WithDownloadListener, ListingResources {
   readonly cwd: string;
@@ -46,7 +47,7 @@ export interface DataOptions extends WithDownloadListener, ListingResources {
 
 const namesShownMax = 8;
 
-export interface LabeledData extends LabeledSamples {
+export interface LabeledData extends LabeledSamples, SampleChoice {
   /** Set where the samples are parts of one text. */
   readonly areParts?: true;
 }
@@ -86,13 +87,15 @@ async function labeledDataAt(location: string, options: DataOptions): Promise<La
     cacheDirectory,
     indexDirectory,
     buckets,
-    ledger: new InputLedger({ ignore }),
+    ledger: new InputLedger({ ignore, skipsRows: true }),
   };
   const sampleOptions = { labels: kind, of: modalityOf(options.task), modelClasses: labels, ...reading };
-  const { samples, column, warnings, areParts } = await listPieces(location, 'DATA', sampleOptions);
+  const { samples: listed, column, warnings, areParts } = await listPieces(location, 'DATA', sampleOptions);
   const labelWarnings = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];
   for (const warning of [...warnings, ...labelWarnings]) warn?.(warning);
-  if (labelRules(kind).stored === 'class') requireKnownClasses(new Set(column.labels), labels, location);
+  const { samples, ...choice } = scoredSamples(listed, warn);
+  if (labelRules(kind).stored === 'class')
+    requireKnownClasses(new Set(samples.map(({ label }) => label)), labels, location);
   if (column.skeleton && options.skeleton)
     requireSameKeypoints(column.skeleton, options.skeleton, { location: `DATA: ${location}`, of: 'the model' });
   const sorted = [...samples].sort((a, b) => compareNames(a.id, b.id));
@@ -103,6 +106,7 @@ async function labeledDataAt(location: string, options: DataOptions): Promise<La
     regions ? remapClasses(regions, (label) => numberOf(label, id)) : [],
   );
   return {
+    ...choice,
     ids: sorted.map(({ id }) => id),
     files: sorted.map(({ file }) => file),
     labels: sorted.map(({ label }) => numbers.numberOf(label)),

@@ -10,6 +10,7 @@ import { unusedWarnings } from '@thaw/datasets/formats/accounting/unused-warning
 import { DataPath, isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { animatedClips } from '@thaw/datasets/formats/folders/animations.ts';
 import { withFrameFolders } from '@thaw/datasets/formats/folders/frame-folders.ts';
+import { missingWarnings } from '@thaw/datasets/formats/tables/missing.ts';
 import { isTar, namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import { isMountedPath, kindOf, mountedAddress, withAddresses } from '@thaw/datasets/storage/mounts.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
@@ -38,7 +39,7 @@ export interface ListFilesOptions extends ListingResources {
   readonly hasPairs?: boolean | undefined;
   /** Receives the paths of the samples, and of the files that describe them. */
   readonly listedFiles?: Set<string>;
-  /** Called with each warning about a table's time ranges. */
+  /** Called with each warning about a table's skipped rows and time ranges. */
   readonly warn?: (warning: string) => void;
 }
 
@@ -92,8 +93,9 @@ export const tableExtensions: ReadonlySet<string> = new Set(['.csv', '.tsv', '.j
 
 /** Returns the samples that a table contains or references. Throws DataInvalid. */
 export async function samplesIn(file: string, name: string, options: TableOptions): Promise<NamedFile[]> {
-  const ledger = new InputLedger();
-  const { samples, warnings } = await listPieces(file, name, { ...options, ledger });
+  const ledger = new InputLedger({ skipsRows: true });
+  const { samples, column, warnings } = await listPieces(file, name, { ...options, ledger, ignoresSplits: true });
+  for (const warning of withAddresses(missingWarnings(column))) options.warn?.(warning);
   for (const used of ledger.usedFiles) options.listedFiles?.add(used);
   // Labels are unused on purpose.
   const unused = new Set(withAddresses(unusedWarnings(ledger)));

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleReadOptions } from '@thaw/datasets/formats/sample-format.ts';
 import type { ListedSample } from '@thaw/datasets/sample-list.ts';
 import { isMountedPath, mountedAddress, withAddresses } from '@thaw/datasets/storage/mounts.ts';
@@ -40,11 +41,14 @@ export async function listPieces(location: string, field: string, given: PieceOp
     listSamplesAt(location, field, {
       ...options,
       mayLackNamed: true,
+      mayLackValues: true,
       lengths,
       written,
       cacheDirectory: indexDirectory,
     }),
   );
+  const problem = found.column.lacking.find((row) => row.problem)?.problem;
+  if (samples.length === 0 && problem) throw new ThawError('DataInvalid', problem);
   const pieces: ListedPiece[] = [];
   for (const sample of samples) {
     const { offset, bytes = 0 } = sample;

@@ -44,7 +44,7 @@ export async function listQuestions(
 
 async function questionsInTables(
   given: readonly NamedFile[],
-  { of, cacheDirectory, buckets }: QuestionListing,
+  { of, cacheDirectory, buckets, warn }: QuestionListing,
 ): Promise<ListedFiles> {
   const files: NamedFile[] = [];
   const unreadable: UnreadableName[] = [];
@@ -52,7 +52,13 @@ async function questionsInTables(
     const read = async (location: string): Promise<NamedFile[] | null> => {
       if (!kindOf(location)) return null;
       await requireTable(location, name);
-      return samplesIn(location, name, { labels: 'answers', isUnlabeled: true, of, cacheDirectory });
+      return samplesIn(location, name, {
+        labels: 'answers',
+        isUnlabeled: true,
+        of,
+        cacheDirectory,
+        ...(warn && { warn }),
+      });
     };
     const questions = await (buckets && isBucketAddress(name) ? buckets.mount(name, of, read) : read(file));
     if (!questions) unreadable.push({ name, reason: 'does not exist' });

@@ -33,6 +33,7 @@ import { createLocalizer } from './localizer.ts';
 import { csvDestinations, drawingDestinations, errorsSuffix } from './prediction-destinations.ts';
 import { PredictionView, type SavedPrediction, type ViewOptions } from './prediction-view.ts';
 import { type NamedPrediction, predictionsCsv } from './predictions-csv.ts';
+import { nameWithoutRange, sampleCells } from './sample-cells.ts';
 
 export interface PredictOptions extends ViewOptions, QuestionOptions, DeviceChoice {
   /** Path or address of the CSV file to write. */
@@ -157,17 +158,14 @@ async function listPredicted(
 }
 
 /** Moves a time range from the sample's id to fields of its own, so that the output can be joined with the input. */
-function identified({ name, timeRange }: NamedFile, fields: NamedPrediction['fields']): NamedPrediction {
-  if (!timeRange) return { name, fields };
-  const { start, end = null } = timeRange;
-  return {
-    name: name.replace(/ [\d.]+-[\d.]*$/, (range) => (Math.abs(Number.parseFloat(range) - start) < 0.001 ? '' : range)),
-    fields: { start, end, ...fields },
-  };
+function identified(sample: NamedFile, fields: NamedPrediction['fields']): NamedPrediction {
+  const times = sample.timeRange && { start: sample.timeRange.start, end: sample.timeRange.end ?? null };
+  return { name: nameWithoutRange(sample), fields: { ...times, ...fields } };
 }
 
 function writeCsv(output: OutputFile, journal: ResultJournal<SavedPrediction>): Promise<void> {
-  return output.write({ name: output.name, chunks: predictionsCsv(() => csvRows(journal), output.folder) });
+  const cellsOf = sampleCells(journal.finished(), output.partial.shown === null ? null : output.folder);
+  return output.write({ name: output.name, chunks: predictionsCsv(() => csvRows(journal, cellsOf), output.folder) });
 }
 
 /** A part also stores its `errors`, because a pod's log may be gone when its output is read. */
@@ -182,10 +180,14 @@ async function writePart(output: OutputFile, journal: ResultJournal<SavedPredict
     : writeCsv(output, journal));
 }
 
-async function* csvRows(journal: ResultJournal<SavedPrediction>): AsyncGenerator<NamedPrediction[]> {
+async function* csvRows(
+  journal: ResultJournal<SavedPrediction>,
+  cellsOf: ReturnType<typeof sampleCells>,
+): AsyncGenerator<NamedPrediction[]> {
   for await (const saved of journal.results())
     yield saved.map(([sample, { segments, ...row }]) => ({
       ...row,
+      ...cellsOf(sample),
       video: segments && { ...sample, moments: segments },
     }));
 }

@@ -6,6 +6,8 @@ import { segmentColumns, segmentRows, type VideoPrediction } from './segments-cs
 
 export interface NamedPrediction {
   readonly name: string;
+  /** The sample's file as seen from the CSV file, if names do not lead there. */
+  readonly path?: string | undefined;
   /** The sample's text, if it came from a table. */
   readonly text?: string | undefined;
   /** The fields that `--json` prints too. */
@@ -32,6 +34,7 @@ export async function* predictionsCsv(read: () => Batches, folder: string | null
     for (const row of batch.flatMap((one) => tableRows(one, folder)))
       for (const column of row.keys()) found.add(column);
   }
+  if (found.has('file') && found.delete('path')) found.add('path');
   const columns = [...found];
   yield csvLines([columns]);
   for await (const batch of read())
@@ -40,11 +43,12 @@ export async function* predictionsCsv(read: () => Batches, folder: string | null
     );
 }
 
-function tableRows({ name, text, fields, video }: NamedPrediction, folder: string | null): Map<string, Cell>[] {
+function tableRows({ name, path, text, fields, video }: NamedPrediction, folder: string | null): Map<string, Cell>[] {
   if (video)
     return segmentRows([video], folder).map((row) => new Map(segmentColumns.map((column, i) => [column, row[i]])));
   const sampleCells: [string, Cell][] = text === undefined ? [] : [['text', text]];
-  return rowsOf(fields).map((row) => new Map<string, Cell>([['file', name], ...sampleCells, ...row]));
+  const pathCells: [string, Cell][] = path === undefined ? [] : [['path', path]];
+  return rowsOf(fields).map((row) => new Map<string, Cell>([['file', name], ...sampleCells, ...row, ...pathCells]));
 }
 
 /** Returns the rows of one prediction. A sample without detections still gets a row. */

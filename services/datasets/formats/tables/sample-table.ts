@@ -42,7 +42,8 @@ export async function readSampleTable(file: string, field: string, given: TableR
   const reading = { ...given, ledger, dataset };
   const { of, group, mayMiss, remote, dataRules, labels, modelClasses } = reading;
   const opened = await openTable(file, field, reading);
-  const { list, known, tags, notices } = opened;
+  const { list, tags, notices } = opened;
+  const known = given.ignoresSplits ? { ...opened.known, split: undefined } : opened.known;
   const { header, rows } = list;
   const isByEarlierRules = isReadBy(3, dataRules);
   const completeTable = { ...list, rows: completeRows(rows, known) };
@@ -86,7 +87,7 @@ export async function readSampleTable(file: string, field: string, given: TableR
   const idColumn = header[columns.id ?? -1];
   const samples = idColumn === undefined ? once : withUniqueIds(once, { root, locations, column: idColumn });
   if (columns.hasInlineSamples && !isByEarlierRules) describeTextGroups(samples);
-  if (!mayMiss) requireCompleteRows(samples, file);
+  if (!mayMiss && (!given.mayLackValues || samples.length === 0)) requireCompleteRows(samples, file);
   if (idColumn !== undefined) requireUniqueIds(samples);
   if (group !== undefined && columns.split !== undefined) requireWholeGroups(samples);
   samples.labelForm = list.labelForm;

@@ -67,9 +67,10 @@ export function accountForTable(
       ? 'to train on boxes, use task: objectDetection'
       : undefined;
   };
-  // `thaw label` writes the probability. Time and group columns have their own warnings where they matter.
+  // `thaw label` and `thaw predict` write probabilities. Time and group columns have their own warnings where they matter.
   const isMetadata = (name: string): boolean =>
-    name === 'probability' ||
+    /^probabilit(y$|ies: )/.test(name) ||
+    (name === 'file' && header[sample] === 'path') ||
     (of.hasTimeRanges && isTimeColumn(name)) ||
     groupColumnNames.has(columnKey(name)) ||
     (!of.canBeInline && isFileProperty(name)) ||
