@@ -1,6 +1,7 @@
 // Exports the trained model to OUT in the requested formats, with labels, preprocessing and a model card. The report is
 // written last, because its presence marks the export as complete. Does not need TensorFlow.
 
+import { existsSync } from 'node:fs';
 import { countsByClass } from '@thaw/common/data/class-counts.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
@@ -166,6 +167,7 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
     modelCard(job, report, {
       origin: prepared.origin,
       isForPeft,
+      hasConfig: existsSync(files.transformersConfig),
       possible: possibleFormats(model, shownFormats),
     }),
     'writing the model card',

@@ -115,6 +115,12 @@ it('the model card describes test-time augmentation, adapters and temperature ca
   assert.match(card(['onnx', 'h5', 'savedModel']), /predict` .* onnx and savedModel /);
 });
 
+it('the model card offers an ONNX model to transformers.js only with its config', () => {
+  const job = { ...usual.job, output: { ...usual.job.output, formats: ['onnx' as const] } };
+  for (const hasConfig of [true, false])
+    assert.equal(/^- .*transformers\.js/m.test(modelCard(job, usual.report, { origin: '', hasConfig })), hasConfig);
+});
+
 it('the model card has loading instructions only for formats that the model was exported to', () => {
   assert.deepEqual(paragraph(cardOf({ output: { ...usual.job.output, formats: ['h5'] } }), '- Keras'), [
     '- Keras 2 and 3: `keras.models.load_model("model/model.h5")`.',

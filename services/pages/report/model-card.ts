@@ -37,6 +37,8 @@ interface CardFacts {
   readonly origin: string;
   /** Whether the adapters were also exported in PEFT format. */
   readonly isForPeft?: boolean;
+  /** Whether the export has the config.json without which transformers.js cannot load a model. */
+  readonly hasConfig?: boolean;
   /** The export formats that support this model. */
   readonly possible?: readonly Format[];
 }
@@ -44,7 +46,7 @@ interface CardFacts {
 export function modelCard(
   job: ResolvedJob,
   report: Report,
-  { origin, isForPeft = false, possible = job.output.formats }: CardFacts,
+  { origin, isForPeft = false, hasConfig = false, possible = job.output.formats }: CardFacts,
 ): string {
   const stages = retainedStageCount(report);
   const test = definedTest(report.test);
@@ -72,7 +74,7 @@ export function modelCard(
     ...completionLines(report),
     '## Use',
     '',
-    ...useLines(job, isForPeft),
+    ...useLines(job, { isForPeft, hasConfig }),
     `Input: ${modalityOf(job.task).describe(job.model.preprocessing)} (also in \`preprocessing.json\`).`,
     modalityOf(job.task).resizing(job.model.preprocessing),
     ...clipShapeLines(job),
@@ -191,7 +193,7 @@ function peftLine(head: ResolvedJob['model']['head']): string {
   return `- PEFT adapter for the pretrained model: \`PeftModel.from_pretrained(model, "model/adapter")\`.${scaled}`;
 }
 
-function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): string[] {
+function useLines({ task, model, output }: ResolvedJob, { isForPeft, hasConfig }: Partial<CardFacts>): string[] {
   const onnx = objectiveOf(task).predictions.isGenerative ? 'model/onnx/model.onnx' : 'model/model.onnx';
   // TensorFlow.js has no layers for video clips.
   const isForTfjs = output.formats.includes('tfjs') && modalityOf(task).inputShape(model.preprocessing).length < 4;
@@ -200,7 +202,9 @@ function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): str
     ...(output.formats.includes('safetensors') ? ['- safetensors: `model/model.safetensors`.'] : []),
     ...(output.formats.includes('keras') ? ['- Keras 3: `keras.saving.load_model("model/model.keras")`.'] : []),
     ...(output.formats.includes('h5') ? ['- Keras 2 and 3: `keras.models.load_model("model/model.h5")`.'] : []),
-    ...(output.formats.includes('onnx') ? [`- onnxruntime and transformers.js: \`${onnx}\`.`] : []),
+    ...(output.formats.includes('onnx')
+      ? [`- onnxruntime${hasConfig ? ' and transformers.js' : ''}: \`${onnx}\`.`]
+      : []),
     ...(output.formats.includes('savedModel')
       ? ['- TensorFlow and TF Serving: `tf.saved_model.load("model/saved_model")`.']
       : []),
