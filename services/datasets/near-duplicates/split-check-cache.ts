@@ -11,7 +11,7 @@ import type { SplitCheck } from '@thaw/results/report.ts';
 export const splitCheckFolder = 'lookalikes';
 
 /** Version of the cache entries. Increment it when the sample selection, the fingerprint or the threshold changes. */
-const version = 1;
+const version = 2;
 
 /** Returns the cached result for this manifest; null if there is none of this version. */
 export async function readSplitCheck(cacheDirectory: string, manifest: DataManifest): Promise<SplitCheck | null> {

@@ -58,8 +58,8 @@ test("a clip's thumbnail is a 2 x 2 grid of frames from its time range", async (
   const timeRange = { start: 2, end: 8 };
   const { jpeg, width } = await clipModality.thumbnail(bytes, timeRange);
   await (await clipModality.openFingerprints()).of(bytes, timeRange);
-  // The thumbnail covers the range, and the fingerprint a third of a second.
-  assertNear(asked.flat(), [2, 4, 5 - 1 / 6, 1]);
+  // The thumbnail covers the range, and the fingerprint three quarters of a second.
+  assertNear(asked.flat(), [2, 4, 5 - 3 / 8, 6]);
   const pixels = await sharp(jpeg).greyscale().raw().toBuffer();
   const corners = [0, width - 1, pixels.length - width, pixels.length - 1].map((at) => pixels[at]);
   assertNear(corners, [40, 80, 120, 160], 0.1);

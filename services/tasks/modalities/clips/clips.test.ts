@@ -5,6 +5,7 @@ import { keyedStream } from '@thaw/common/random/stream.ts';
 import sharp from 'sharp';
 import { frameNumber, smallVideo, writeVideo } from '../../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { imageFingerprints } from '../images/fingerprint.ts';
 import { pixelPresets } from '../images/settings.ts';
 import { clipModality } from './clips.ts';
 import type { ClipSettings } from './settings.ts';
@@ -121,6 +122,28 @@ test('a video and its resized copy are detected as near-duplicates', async (cont
   const prints = await clipModality.openFingerprints();
   const [one, other] = [await prints.of(large), await prints.of(small)];
   assert.ok(one && other && (prints.likeness(one, other) ?? 0) > 0.99);
+});
+
+test('takes before a fixed camera are near-duplicates only if they have the same motion, or none', async (context) => {
+  const [folder, prints] = [await temporaryFolder(context), await clipModality.openFingerprints()];
+  // A small spot moves in front of a patterned background.
+  const take = async (position: string, quality: string) => {
+    const filter = `geq=lum='120+80*sin(X/7)*cos(Y/9)+40*lt(hypot(X-32-(${position}),Y-24),4)':cb=128:cr=128`;
+    const encoder = ['-c:v', 'libx264', '-crf', quality];
+    return (await prints.of(await smallVideo(folder, { name: 'a.mp4', seconds: 1, filter, encoder }))) ?? assert.fail();
+  };
+  const [right, still] = [await take('N-12', '1'), await take('0', '1')];
+  const pairs = [
+    [right, await take('N-12', '20')],
+    [still, await take('0', '28')],
+    [right, await take('12-N', '1')],
+    [right, still],
+  ] as const;
+  for (const [one, other] of pairs) assert.notEqual(imageFingerprints.likeness(one.middle, other.middle), null);
+  assert.deepEqual(
+    pairs.map(([one, other]) => prints.likeness(one, other) !== null),
+    [true, true, false, false],
+  );
 });
 
 test('an unreadable clip causes a warning', async () => {

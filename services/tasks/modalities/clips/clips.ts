@@ -90,7 +90,7 @@ export const clipModality = {
   warnings: async (...args) => (await import('./previews.ts')).clipWarnings(...args),
   thumbnail: async (bytes, timeRange?) => (await import('./previews.ts')).clipThumbnail(bytes, timeRange),
   preview: async (row, settings) => (await import('./previews.ts')).clipPreview(row, settings),
-  openFingerprints: async () => (await import('./previews.ts')).clipFingerprints,
+  openFingerprints: async () => (await import('./fingerprint.ts')).clipFingerprints,
 } satisfies Modality<ClipTypes>;
 
 const clipSuffixes: readonly RegExp[] = [

@@ -1,11 +1,9 @@
-// Thumbnails, previews, fingerprints and dataset warnings for clips.
+// Thumbnails, previews and dataset warnings for clips.
 
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
-import sharp from 'sharp';
-import { type Fingerprint, imageFingerprints } from '../images/fingerprint.ts';
 import { inputPreview } from '../images/input-preview.ts';
 import { imageThumbnail } from '../images/thumbnail.ts';
-import type { Content, Fingerprints, Thumbnail, UnreadSample } from '../modality.ts';
+import type { Content, Thumbnail, UnreadSample } from '../modality.ts';
 import { spotCheckWarnings } from '../spot-check.ts';
 import { decodeClip } from './decode-clip.ts';
 import { type ClipSampling, totalFrames } from './sampling.ts';
@@ -17,7 +15,6 @@ const framesPerSide = 2;
 const side = 96;
 const frameSize = { height: side, width: side };
 const thumbnailFrames = { frames: framesPerSide ** 2, sampling: 'uniform', segments: 1 } as const;
-const middleFrame = { frames: 1, framesPerSecond: 3 } as const;
 
 /** Returns a thumbnail of four frames from the whole clip, in reading order. Throws if the clip cannot be decoded. */
 export async function clipThumbnail(bytes: Content, timeRange?: TimeRange): Promise<Thumbnail> {
@@ -39,16 +36,6 @@ export function clipPreview(row: Uint8Array, settings: ClipSettings): Promise<Ui
     { height, width },
   );
 }
-
-/** Compares clips by their middle frames. */
-export const clipFingerprints: Fingerprints<Fingerprint> = {
-  async of(bytes, timeRange) {
-    const frame = await decodeClip(bytes, timeRange ?? {}, { ...frameSize, ...middleFrame, resize: 'squash' });
-    const raw = { width: side, height: side, channels: 3 as const };
-    return imageFingerprints.of(await sharp(frame, { raw }).png().toBuffer());
-  },
-  likeness: imageFingerprints.likeness,
-};
 
 /** Returns warnings about the clips of a split. They are read with the job's sampling. */
 export function clipWarnings(
