@@ -14,6 +14,7 @@ import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
+import { markDrawingFolder } from '../inputs/drawing-folders.ts';
 import { type InputPart, nameOfPart, samplesInPart } from '../inputs/input-parts.ts';
 import type { ListedFiles } from '../inputs/list-files.ts';
 import { inputKindOf, listInputs, listingOptions } from '../inputs/list-inputs.ts';
@@ -32,6 +33,7 @@ import { createLocalizer } from './localizer.ts';
 import { csvDestinations, drawingDestinations, errorsSuffix } from './prediction-destinations.ts';
 import { PredictionView, type SavedPrediction, type ViewOptions } from './prediction-view.ts';
 import { type NamedPrediction, predictionsCsv } from './predictions-csv.ts';
+import { nameWithoutRange, sampleCells } from './sample-cells.ts';
 
 export interface PredictOptions extends ViewOptions, QuestionOptions, DeviceChoice {
   /** Path or address of the CSV file to write. */
@@ -61,11 +63,14 @@ export async function predictInputs(
   const samples = samplesInPart(listed.files, part);
   const drawings = await drawingDestinations(context, result, options, samples);
   await protectInferenceInputs(context, [...tables, ...drawings], { model: out, names });
+  const imageFolders = modalityOf(result.task).windows ? [] : [options.draw, options.masks].flatMap((one) => one || []);
+  const inputs = names.map((name) => path.resolve(world.cwd, name));
+  for (const folder of imageFolders) await markDrawingFolder(folder, inputs);
   downloads.expect(samples);
   const view = new PredictionView(world, result, options);
   context.onUnfinished(() => view.printTable());
-  const journal =
-    output && (await ResultJournal.open<SavedPrediction>(context, output, samples, settingsOf(result, options)));
+  const source = { task: result.task, settings: settingsOf(result, options) };
+  const journal = output && (await ResultJournal.open<SavedPrediction>(context, output, samples, source));
   for await (const saved of journal?.results() ?? []) {
     for (const [sample, prediction] of saved) {
       regions?.reserveName?.(sample);
@@ -105,8 +110,7 @@ export async function predictInputs(
     };
     const ending = journalEnding(unreadable.isFailure(total, part), part);
     // Images are drawn only for computed samples, so archived results would keep a later command from drawing them.
-    const drawsImages = (options.draw || options.masks) && !modalityOf(result.task).windows;
-    await journal.finish(write, ending === 'archive' && drawsImages ? 'delete' : ending);
+    await journal.finish(write, ending === 'archive' && imageFolders.length > 0 ? 'delete' : ending);
   }
   if (options.json) writeText(world.stdout, errors);
   unreadable.end(total, part);
@@ -154,17 +158,14 @@ async function listPredicted(
 }
 
 /** Moves a time range from the sample's id to fields of its own, so that the output can be joined with the input. */
-function identified({ name, timeRange }: NamedFile, fields: NamedPrediction['fields']): NamedPrediction {
-  if (!timeRange) return { name, fields };
-  const { start, end = null } = timeRange;
-  return {
-    name: name.replace(/ [\d.]+-[\d.]*$/, (range) => (Math.abs(Number.parseFloat(range) - start) < 0.001 ? '' : range)),
-    fields: { start, end, ...fields },
-  };
+function identified(sample: NamedFile, fields: NamedPrediction['fields']): NamedPrediction {
+  const times = sample.timeRange && { start: sample.timeRange.start, end: sample.timeRange.end ?? null };
+  return { name: nameWithoutRange(sample), fields: { ...times, ...fields } };
 }
 
 function writeCsv(output: OutputFile, journal: ResultJournal<SavedPrediction>): Promise<void> {
-  return output.write({ name: output.name, chunks: predictionsCsv(() => csvRows(journal), output.folder) });
+  const cellsOf = sampleCells(journal.finished(), output.partial.shown === null ? null : output.folder);
+  return output.write({ name: output.name, chunks: predictionsCsv(() => csvRows(journal, cellsOf), output.folder) });
 }
 
 /** A part also stores its `errors`, because a pod's log may be gone when its output is read. */
@@ -179,10 +180,14 @@ async function writePart(output: OutputFile, journal: ResultJournal<SavedPredict
     : writeCsv(output, journal));
 }
 
-async function* csvRows(journal: ResultJournal<SavedPrediction>): AsyncGenerator<NamedPrediction[]> {
+async function* csvRows(
+  journal: ResultJournal<SavedPrediction>,
+  cellsOf: ReturnType<typeof sampleCells>,
+): AsyncGenerator<NamedPrediction[]> {
   for await (const saved of journal.results())
     yield saved.map(([sample, { segments, ...row }]) => ({
       ...row,
+      ...cellsOf(sample),
       video: segments && { ...sample, moments: segments },
     }));
 }
