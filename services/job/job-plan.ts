@@ -229,6 +229,16 @@ export interface StagePlan {
   readonly onWorse?: 'rollback' | 'rollbackTies';
   /** Number of top-ranked blocks that the stage trains; absent without `ranked(n)`. */
   readonly ranked?: number;
+  /** Absent if the stage is validated only after each epoch. */
+  readonly subset?: SubsetPlan;
+}
+
+/** Validation within an epoch, on a fixed subset of the validation set. */
+export interface SubsetPlan {
+  /** Counted from each epoch's start. A multiple of the local steps. */
+  readonly everySteps: number;
+  readonly samples: number;
+  readonly parts: number;
 }
 
 export function epochsOf({ steps, stepsPerEpoch }: StagePlan): number {

@@ -1,8 +1,10 @@
 // Determines each stage's trainable tensors and maximum number of steps.
 
+import { evaluationPartCount } from '@thaw/common/data/evaluation-parts.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { shardSize } from '@thaw/common/data/shards.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import { stageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
@@ -17,6 +19,7 @@ import type { RuleContext } from '@thaw/job/rules/rule.ts';
 import { applyRules } from '@thaw/job/rules/rule.ts';
 import { epochSettingsDigest, stageSettingsDigest } from '@thaw/job/settings-digests.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { localStepsOf, roundsPerEpoch } from '@thaw/schedule/rounds.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/schedule/steps.ts';
 import { checkStatistics } from './check-statistics.ts';
 import { locateStageField, withJobLocation } from './error-locations.ts';
@@ -90,7 +93,8 @@ function prepareStage(graph: Graph, job: ResolvedJob, options: StageOptions): Pr
   );
   requireFrozenWindows(graph, stage, partition);
   if (job.trainers.gpus > 0) requireGpuTensors(job.task, graph, { stage, partition, trainable: tensors });
-  return { stage, plan: stagePlan(job, stage, options), trainable: tensors, layers, statistics, partition, warnings };
+  const plan = withSubset(stagePlan(job, stage, options), stage, { job, graph, ...options });
+  return { stage, plan, trainable: tensors, layers, statistics, partition, warnings };
 }
 
 /** Rejects training a windowed backbone, because every step would have to run it on all windows of a sample. */
@@ -102,6 +106,19 @@ function requireFrozenWindows(graph: Graph, { name, batchNorm }: ResolvedStage, 
     trained === undefined ? `batchNorm: ${batchNorm}` : `${trained}, a backbone layer that runs on every window`;
   const remedy = 'fine-tune the backbone with videoClassification first, and use that output folder as model.source';
   throw new ThawError('JobInvalid', `stage "${name}" trains ${found}; only the head can be trained: ${remedy}`);
+}
+
+function withSubset(
+  plan: StagePlan,
+  { subsetValidation }: ResolvedStage,
+  { job, graph, manifest }: Pick<StageInputs, 'job' | 'graph' | 'manifest'>,
+): StagePlan {
+  if (!subsetValidation) return plan;
+  const localSteps = localStepsOf(plan);
+  const rounds = Math.ceil(roundsPerEpoch(plan.stepsPerEpoch, localSteps) / subsetValidation.intervals);
+  const samples = Math.min(subsetValidation.samples, manifest.sets.validation.ids.length);
+  const parts = evaluationPartCount(samples, blockSizeOf(graph), job);
+  return { ...plan, subset: { everySteps: rounds * localSteps, samples, parts } };
 }
 
 function stagePlan(job: ResolvedJob, stage: ResolvedStage, { index, manifest }: StageOptions): StagePlan {

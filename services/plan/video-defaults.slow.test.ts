@@ -27,7 +27,7 @@ const folder = await temporaryFolder({ after });
 
 before(async () => {
   for (const name of clipModelNames) await writeClipModel(path.join(folder, name), name);
-  for (const clips of [31, 999, 1000, 20_000]) {
+  for (const clips of [31, 999, 1000, 20_000, 48_000]) {
     await writeFlashClips(folder, clips);
     await rename(path.join(folder, 'flashes.csv'), path.join(folder, `${clips}.csv`));
   }
@@ -44,6 +44,15 @@ function prepare(clips: number, set: string[] = [], options: Partial<PrepareOpti
     ...options,
   });
 }
+
+it('only a long LoRA epoch of the newest defaults is validated on a subset, at the ends of rounds', async () => {
+  const subsetsOf = async (clips: number, set: string[] = []) =>
+    (await prepare(clips, set)).plan.stages.flatMap(({ name, subset }) =>
+      subset ? [[name, subset.everySteps, subset.samples]] : [],
+    );
+  assert.deepEqual(await subsetsOf(48_000, ['train.microBatch=2', 'train.localSteps=8']), [['lora', 504, 8]]);
+  assert.deepEqual([await subsetsOf(48_000, ['defaults=5']), await subsetsOf(20_000)], [[], []]);
+});
 
 function summaryOf({ job: { model, data, stages } }: PreparedJob) {
   const { resize, width } = model.preprocessing as ClipSettings;

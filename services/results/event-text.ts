@@ -86,6 +86,8 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
       return trainedText(event, run);
     case 'epochEvaluated':
       return evaluatedText(event, run);
+    case 'subsetEvaluated':
+      return oneLine(subsetText(event));
     case 'stateStored':
       return oneLine(`epoch ${epochInStage(run, event.epoch)} stored: ${event.digest}, ${bytesText(event.bytes)}`);
     case 'snapshotStored':
@@ -259,6 +261,10 @@ function evaluatedText({ epoch, validation, best, retention }: Evaluated, run: O
   return oneLine(
     `epoch ${epochInStage(run, epoch)} validated: ${lossSummary(validation)}${best ? ', the best so far' : ''}${note}`,
   );
+}
+
+function subsetText({ step, validation, baseline }: Extract<JobEvent, { readonly kind: 'subsetEvaluated' }>): string {
+  return `validation subset ${baseline ? `after step ${step}` : 'before the stage'}: ${lossSummary(validation)}`;
 }
 
 export function retentionText({ accuracy, drop }: Retention): string {

@@ -223,6 +223,16 @@ export type LogEntry =
       /** Metrics on the previous task; absent without retention. */
       readonly retention?: Retention;
     }
+  /** A fixed subset of the validation set was evaluated within a long epoch. */
+  | {
+      readonly kind: 'subsetEvaluated';
+      readonly stage: number;
+      readonly epoch: number;
+      readonly step: number;
+      readonly validation: Metrics;
+      /** The previous stage's metrics on the subset. Absent in the event that measures them. */
+      readonly baseline?: Metrics;
+    }
   /** The training state at the end of an epoch was stored. */
   | {
       readonly kind: 'stateStored';

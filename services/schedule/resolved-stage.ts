@@ -21,6 +21,8 @@ export interface ResolvedStage {
   readonly onEnter: 'continue' | 'restoreBest';
   /** Set where the stage is undone if its best epoch is worse than that of the stage before; with `rollbackTies`, also if it is equal. */
   readonly onWorse?: 'rollback' | 'rollbackTies';
+  /** Set if each epoch is divided into intervals, between which at most this many fixed samples are validated (ADR 48). */
+  readonly subsetValidation?: { readonly intervals: number; readonly samples: number };
   /** Strength α of L2-SP, α/2·‖w−w₀‖² with w₀ the pretrained value; 0 = off. */
   readonly l2sp: number;
   readonly microBatch: number;

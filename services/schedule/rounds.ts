@@ -23,13 +23,23 @@ export function localStepsOf({ localSteps = 1 }: Pick<ResolvedStage, 'localSteps
   return localSteps;
 }
 
-/** The rounds from `firstStep`, which starts a round, to `lastStep`, which ends the epoch and so its last round. */
-export function* roundsOf(
-  { firstStep, lastStep }: { readonly firstStep: number; readonly lastStep: number },
-  localSteps: number,
-): Generator<Round> {
-  for (let first = firstStep; first <= lastStep; first += localSteps) {
-    yield { first, last: Math.min(lastStep, first + localSteps - 1) };
+/** `firstStep` starts a round, and `lastStep` ends the epoch and so its last round. */
+export interface DirectedSteps {
+  readonly firstStep: number;
+  readonly lastStep: number;
+  /** The end of an earlier round, if training stops there for a validation. */
+  readonly stopStep?: number | undefined;
+}
+
+/** The step after which members report. */
+export function stopStepOf({ lastStep, stopStep = lastStep }: DirectedSteps): number {
+  return stopStep;
+}
+
+export function* roundsOf(steps: DirectedSteps, localSteps: number): Generator<Round> {
+  const stopStep = stopStepOf(steps);
+  for (let first = steps.firstStep; first <= stopStep; first += localSteps) {
+    yield { first, last: Math.min(stopStep, first + localSteps - 1) };
   }
 }
 

@@ -19,6 +19,7 @@ const purposes = {
   idling: 13,
   nodes: 14,
   devices: 15,
+  subsets: 16,
 } as const;
 
 export type Purpose = keyof typeof purposes;

@@ -47,6 +47,8 @@ export interface Scenario {
   readonly optimizers: readonly Optimizer[];
   /** The local steps of each stage. */
   readonly localSteps: readonly number[];
+  /** The stage whose every step leaves a model that fails on the validation subset. */
+  readonly harmfulStage?: number;
   readonly control: Range;
   readonly exchange: Range;
   /** The share of the exchange's frames that never arrive. */
@@ -128,7 +130,19 @@ export function scenarioOf(seed: number): Scenario {
     preparing: [0, chance.pick([10, 300, 3000])],
   };
   const paced = chance.happens(0.2) ? withLongSteps(drawn) : drawn;
-  return withPolicyFaults(withBadNodes(withIdling(withMesh(withSharing(paced)))));
+  return withPolicyFaults(withBadNodes(withIdling(withMesh(withSharing(withSubsets(paced))))));
+}
+
+/** Validates later stages within their epochs. Some of them are harmful. */
+function withSubsets(drawn: Scenario): Scenario {
+  const chance = seededRandom(drawn.seed, 'subsets');
+  if (!chance.happens(0.3)) return drawn;
+  const stages = drawn.plan.stages.map((stage, index): StagePlan => {
+    const everySteps = chance.between(1, 2) * (drawn.localSteps[index] as number);
+    const subset = { everySteps, samples: 30, parts: chance.between(1, 3) };
+    return index === 0 ? stage : { ...stage, subset, onWorse: 'rollback', onEnter: 'restoreBest' };
+  });
+  return { ...drawn, plan: { ...drawn.plan, stages }, harmfulStage: chance.between(1, 2) };
 }
 
 function localStepsOf(seed: number): number[] {

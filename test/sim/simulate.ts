@@ -161,7 +161,7 @@ function outcomeOf({
     previousTask,
     head,
     stages: stages.map(
-      ({ stage, ended, firstStep, steps, epochsDone, epochs, best, plateau, ranking, rolledBack }) => ({
+      ({ stage, ended, firstStep, steps, epochsDone, epochs, best, plateau, ranking, rolledBack, subset }) => ({
         stage,
         ended,
         firstStep,
@@ -171,6 +171,7 @@ function outcomeOf({
         plateau,
         ranking,
         rolledBack,
+        subset,
         epochs: epochs.map(({ trainSeconds: _, seconds: __, reducedBytes: ___, ...metrics }) => metrics),
       }),
     ),

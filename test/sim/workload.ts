@@ -126,10 +126,13 @@ async function evaluateParts(
   };
 }
 
-function evaluatedPart({ state }: TrainerProcess, work: Evaluate__Output, part: number): Evaluated__Output {
+function evaluatedPart({ state, world }: TrainerProcess, work: Evaluate__Output, part: number): Evaluated__Output {
   const { split, partOwners, temperatures } = work;
   const owners = partOwners.map((_, one) => (one === part ? 0 : 1));
-  const once = someEvaluated(owners, 0, state.hash(11, split, part));
+  const isHarmful = work.subsetSamples !== undefined && work.stage === world.scenario.harmfulStage;
+  const isBaseline = world.disk.state?.stages[work.stage]?.subset === undefined;
+  const correct = isHarmful ? (isBaseline ? 9 : 0) + state.hash(2, split, part) : state.hash(11, split, part);
+  const once = someEvaluated(owners, 0, correct);
   const losses = temperatures.map((_, i) => [`crossEntropy${i}`, state.hash(1_000_000, split, part, i)]);
   const parts = once.parts.map((one) => ({ ...one, sums: { ...one.sums, ...Object.fromEntries(losses) } }));
   return { ...once, parts };

@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy } from './evaluation-parts.ts';
+import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy, spreadOver } from './evaluation-parts.ts';
+
+test('a subset keeps the shares of sorted classes, and has all of alternating ones', () => {
+  const rows = spreadOver(4000, evaluationParts(200, 8)).flat();
+  assert.deepEqual(
+    rows.map((row) => Math.floor(row / 20)),
+    [...Array(200).keys()],
+  );
+  assert.equal(new Set(rows.map((row) => row % 10)).size, 10);
+});
 
 test('dividing an evaluation set into chunks of whole batches covers every sample exactly once', () => {
   for (const samples of [0, 1, 31, 32, 33, 300, 5000, 70_001]) {

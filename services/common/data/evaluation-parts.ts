@@ -1,6 +1,8 @@
 // Partitions a split into fixed, numbered parts for evaluation. A part's samples, and therefore its sums, do not depend
 // on which trainer computes it. Parts consist of whole blocks, so no block is computed twice.
 
+import { keyedStream } from '../random/stream.ts';
+
 const partsMax = 64;
 
 /** A GPU evaluates a part in one batch if it can, and needs about this many samples to outlast the host's launches. */
@@ -30,6 +32,18 @@ export function evaluationParts(
   return Array.from({ length: parts }, (_, part) =>
     Array.from({ length: start(part + 1) - start(part) }, (_unused, i) => start(part) + i),
   );
+}
+
+/**
+ * Spreads the parts of a subset over a split with `samples` samples, by drawing one sample from each of equal ranges. That
+ * keeps the shares of sorted classes, and a member evaluates the samples that it has cached for the whole split.
+ */
+export function spreadOver(samples: number, parts: number[][]): number[][] {
+  const size = parts.reduce((sum, { length }) => sum + length, 0);
+  if (size === samples) return parts;
+  const stream = keyedStream(0, 'split', 'subset');
+  const start = (range: number): number => Math.floor((range * samples) / size);
+  return parts.map((part) => part.map((range) => start(range) + stream.below(start(range + 1) - start(range))));
 }
 
 /**

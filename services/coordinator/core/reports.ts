@@ -8,6 +8,7 @@ import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { Trained__Output } from '@thaw/proto/gen/thaw/v1/Trained.ts';
+import { stopStepOf } from '@thaw/schedule/rounds.ts';
 import { type EvaluationSums, partsProblem, sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
 import type { ClassifierMetrics, EpochRecord, Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { noSums } from '@thaw/tasks/evaluation/step-metrics.ts';
@@ -29,9 +30,11 @@ import {
   afterLastStage,
   continueAfterEpoch,
   continueAfterRanking,
+  continueEpoch,
   enterNextStage,
   evaluateEpoch,
   evaluatePreviousTask,
+  evaluateSubset,
   exportResult,
   isBaselineTest,
   measureSource,
@@ -40,6 +43,7 @@ import {
   storeState,
   test,
 } from './stages/progression.ts';
+import { judgeSubset } from './stages/subset-validation.ts';
 import { chosenEpoch } from './state/accepted-stages.ts';
 import { unstoredBestEpoch, withStoredBest } from './state/best-epoch.ts';
 import { cacheStage } from './state/cached-stage.ts';
@@ -58,6 +62,7 @@ import {
   type StageRecord,
   type StoredState,
   sourceEpoch,
+  type TrainWork,
   type Work,
 } from './state/state.ts';
 
@@ -93,8 +98,8 @@ function reportProblem(state: JobState, work: Work, member: number, report: Repo
       if (report.halted && state.syncPoint?.kind === 'halt') return null;
       if (!report.trained) return `reported ${report.result}; expected trained`;
       if (!report.trained.sums) return 'reported the end of an epoch without its sums';
-      if (report.trained.appliedStep === work.train.lastStep) return null;
-      return `reported step ${report.trained.appliedStep} at the end of an epoch that ends with ${work.train.lastStep}`;
+      if (report.trained.appliedStep === stopStepOf(work.train)) return null;
+      return `reported step ${report.trained.appliedStep} at the end of an epoch that ends with ${stopStepOf(work.train)}`;
     case 'evaluate': {
       if (!report.evaluated) return `reported ${report.result}; expected evaluated`;
       const { objective, outputs } = evaluatedModel(state.plan, work.split);
@@ -128,7 +133,7 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
       return onTrained(
         state,
         now,
-        work.train.lastStep,
+        work.train,
         results.flatMap(({ trained }) => trained ?? []),
       );
     case 'halt':
@@ -136,6 +141,7 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
     case 'storeHalted':
       return onHaltStored(state, now, work, results[work.member] as Result);
     case 'evaluate':
+      if (work.subset) return continueEpoch(withSubsetEvaluated(state, now, results), work.subset.sums);
       if (work.split === 'retention') return onPreviousTaskEvaluated(state, now, results);
       if (isBaselineTest(work)) return onSourceTested(state, now, results);
       if (work.isOfServed) return onServedTested(state, now, results);
@@ -156,11 +162,12 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
   }
 }
 
-function onTrained(state: JobState, now: number, lastStep: number, trained: readonly Trained__Output[]): Decision {
+function onTrained(state: JobState, now: number, train: TrainWork, trained: readonly Trained__Output[]): Decision {
+  const [lastStep, isEpochOver] = [stopStepOf(train), train.stopStep === undefined];
   const generation = state.generation as Generation;
   const names = generation.members.map(({ name }) => name);
   const withChangedFrozen = names.filter((_, i) => !trained[i]?.frozenIntact);
-  if (withChangedFrozen.length > 0) {
+  if (isEpochOver && withChangedFrozen.length > 0) {
     const message = `after step ${lastStep}, frozen tensors differ from the pretrained weights on ${withChangedFrozen.join(', ')}`;
     return fail(state, now, {
       code: 'FrozenChanged',
@@ -171,6 +178,8 @@ function onTrained(state: JobState, now: number, lastStep: number, trained: read
   }
   const difference = describeDivergence(names, trained.map(describeReportedState));
   if (difference) return failWith(state, now, 'StateDiverged', `after step ${lastStep}, ${difference}`);
+  const reached = { ...state, cursor: { ...state.cursor, step: lastStep }, resumed: { ...state.resumed, at: null } };
+  if (!isEpochOver) return evaluateSubset(reached, trained[0]?.sums ?? noSums);
   const epoch = epochRecord(state, now, trained);
   const stage = currentStage(state);
   const changes = {
@@ -178,10 +187,8 @@ function onTrained(state: JobState, now: number, lastStep: number, trained: read
     epochsDone: stage.epochsDone + 1,
     epochs: retainedEpochs([...stage.epochs, epoch], stage.best?.epoch, state.plan),
   };
-  const cursor = { ...state.cursor, step: lastStep };
-  const next = withStage({ ...state, cursor, resumed: { ...state.resumed, at: null } }, changes);
   return evaluateEpoch(
-    record(next, now, {
+    record(withStage(reached, changes), now, {
       kind: 'epochTrained',
       stage: stage.stage,
       epoch: epoch.epoch,
@@ -241,6 +248,14 @@ function onEvaluated(state: JobState, now: number, results: readonly Result[]): 
   const last = epochs.at(-1) as EpochRecord;
   const next = withStage(state, { epochs: [...epochs.slice(0, -1), { ...last, validation }] });
   return state.plan.retention ? evaluatePreviousTask(next, { isBefore: false }) : onMeasured(next, now);
+}
+
+function withSubsetEvaluated(state: JobState, now: number, results: readonly Result[]): JobState {
+  const { stage, epoch, step } = state.cursor;
+  const [before, validation] = [currentStage(state).subset, measured(state, 'validation', results)];
+  const subset = judgeSubset(stagePlan(state, stage), before, { step, latest: validation });
+  const entry = { stage, epoch, step, validation, ...(before && { baseline: before.baseline }) };
+  return record(withStage(state, { subset }), now, { kind: 'subsetEvaluated', ...entry });
 }
 
 function measured(state: JobState, split: EvaluatedSplit, results: readonly Result[]): Metrics {

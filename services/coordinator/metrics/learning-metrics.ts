@@ -8,7 +8,7 @@ import type { Coordinator } from '../runtime/coordinator.ts';
 export function learningMetrics(registry: Registry, coordinator: Coordinator): void {
   labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_metric',
-    help: 'Latest value of a metric such as loss or accuracy, by split: train, validation, test or retention (previous task).',
+    help: 'Latest value of a metric such as loss or accuracy, by split: train, validation, subset (validation within an epoch), test or retention (previous task).',
     labelNames: ['set', 'metric'],
     read: () =>
       Object.entries(coordinator.metrics()).flatMap(([set, values]) =>

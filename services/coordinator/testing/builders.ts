@@ -15,6 +15,7 @@ import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import type { Report, Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { Trained__Output } from '@thaw/proto/gen/thaw/v1/Trained.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
+import { stopStepOf } from '@thaw/schedule/rounds.ts';
 import { sparseOf } from '@thaw/tasks/evaluation/sparse-counts.ts';
 import { scoreBin, scoreBins } from '@thaw/tasks/objectives/classification/score-bins.ts';
 import { decide } from '../core/decide.ts';
@@ -366,7 +367,7 @@ function resultOf(
 ): Omit<Report, 'term' | 'revision'> {
   switch (work.kind) {
     case 'train':
-      return { result: 'trained', trained: aTrained(work.train.lastStep) };
+      return { result: 'trained', trained: aTrained(stopStepOf(work.train)) };
     case 'pass':
       return { result: 'prepared', prepared: {} };
     case 'evaluate': {

@@ -12,6 +12,7 @@ import { loraHeadRate, loraStage } from './lora-preset.ts';
 import { presetStages } from './presets.ts';
 import type { ScheduleFacts, StageRule } from './stage-draft.ts';
 import { eachStage, halfEpochWarmup, resolveStage, stopOn } from './stage-draft.ts';
+import { subsetValidation } from './subset-validation.ts';
 
 /** Adam learning rates for fine-tuning all pretrained layers (Devlin et al., 2019, for transformers). */
 export function fineTuningRate(isTransformer: boolean | undefined): number {
@@ -105,6 +106,7 @@ export const stageRules: readonly StageRule[] = [
   loraStage,
   ...largeDatasetRules,
   loraHeadRate,
+  subsetValidation,
 ];
 
 /** Packing can turn hundreds of conversations into a few sequences, and learning the response format takes about 100 steps. */

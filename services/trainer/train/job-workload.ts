@@ -1,6 +1,6 @@
 // The work of a trainer that depends on the job's model and dataset: batches, features, evaluation and measurements.
 
-import { evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
+import { evaluationParts, partsOwnedBy, spreadOver } from '@thaw/common/data/evaluation-parts.ts';
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
@@ -53,7 +53,7 @@ export function jobWorkload(parts: JobParts): Workload {
     return { ...parts, ...assignment, runtime, context: runtime.context };
   };
   const written = { bytes: 0 };
-  /** For each open stage, the samples of the epoch after the one that was trained last. */
+  /** For each open stage, the samples of the steps after those that were trained last. */
   const nextEpochs = new WeakMap<StageRuntime, Upcoming>();
   const latest: LatestEvaluation = { revision: 0, progress: null };
   return {
@@ -104,9 +104,10 @@ async function evaluate(
   const { ids, videos } = columnsOf(context.manifest, set);
   const { program, features } = set === 'retention' ? previousTaskOf(runtime) : runtime;
   const blockSize = blockSizeOf(context.graph);
-  const [blocks, owners] = [Math.ceil(ids.length / blockSize), work.partOwners.length];
+  const { subsetSamples: evaluated = ids.length } = work;
+  const [blocks, owners] = [Math.ceil(evaluated / blockSize), work.partOwners.length];
   invariant(owners <= blocks && (owners > 0 || blocks === 0), `${blocks} evaluation blocks, ${owners} owners`);
-  const all = evaluationParts(ids.length, blockSize, owners);
+  const all = spreadOver(ids.length, evaluationParts(evaluated, blockSize, owners));
   // The temperature and thresholds are fitted with the same test-time views that inference uses.
   const usesTestViews = set === 'test' || work.temperatures.length > 0 || work.isForThresholds;
   const views = usesTestViews ? context.job.data.testViews : undefined;

@@ -15,8 +15,10 @@ export interface Evaluate {
   'confidenceThreshold'?: (number | string);
   'isOfBest'?: (boolean);
   'firstRevision'?: (number | string | Long);
+  'subsetSamples'?: (number);
   '_confidenceThreshold'?: "confidenceThreshold";
   '_firstRevision'?: "firstRevision";
+  '_subsetSamples'?: "subsetSamples";
 }
 
 export interface Evaluate__Output {
@@ -31,6 +33,8 @@ export interface Evaluate__Output {
   'confidenceThreshold'?: (number);
   'isOfBest': (boolean);
   'firstRevision'?: (number);
+  'subsetSamples'?: (number);
   '_confidenceThreshold'?: "confidenceThreshold";
   '_firstRevision'?: "firstRevision";
+  '_subsetSamples'?: "subsetSamples";
 }

@@ -17,6 +17,8 @@ export interface Train {
   'checkpointMember'?: (number);
   'restoring'?: (number)[];
   'transfer'?: (_thaw_v1_StateTransfer | null);
+  'stopStep'?: (number | string | Long);
+  '_stopStep'?: "stopStep";
 }
 
 export interface Train__Output {
@@ -32,4 +34,6 @@ export interface Train__Output {
   'checkpointMember': (number);
   'restoring': (number)[];
   'transfer': (_thaw_v1_StateTransfer__Output | null);
+  'stopStep'?: (number);
+  '_stopStep'?: "stopStep";
 }

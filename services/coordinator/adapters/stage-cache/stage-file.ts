@@ -101,6 +101,9 @@ const fields = z.strictObject({
   epochsDone: z.number(),
   epochs: z.array(epoch),
   plateau: z.strictObject({ best: z.number(), stale: z.number() }).nullable(),
+  subset: z.exactOptional(
+    z.strictObject({ baseline: metrics, latest: metrics, step: z.number(), strikes: z.number() }),
+  ),
   entry: z.exactOptional(stored),
   rolledBack: z.exactOptional(rolledBack),
   ranking: z.exactOptional(ranking),

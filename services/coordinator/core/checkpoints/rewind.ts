@@ -43,10 +43,11 @@ export function rewound(checkpoint: Checkpoint, plan: StagePlan, shown?: ShownEp
   const value = plan.advanceOn && epochs.at(-1)?.validation?.[plan.advanceOn.metric];
   const plateau =
     plan.advanceOn && value != null ? nextPlateau(plan.advanceOn, null, value) : initialPlateau(plan, earlier);
+  const subset = stage.subset && { ...stage.subset, latest: stage.subset.baseline, step, strikes: 0 };
   const schedule = {
     ...checkpoint.schedule,
     cursor: { ...cursor, epoch, epochInStage: epochsDone, step, epochStartedAt: checkpoint.at },
-    stages: [...earlier, { ...stage, steps, epochsDone, epochs, plateau, best }],
+    stages: [...earlier, { ...stage, steps, epochsDone, epochs, plateau, best, ...(subset && { subset }) }],
     latestState: state,
   };
   return { ...checkpoint, state, step, sums: noSums, schedule };

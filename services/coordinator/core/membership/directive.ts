@@ -65,7 +65,7 @@ export function directiveMessage(state: JobState): Directive | null {
     case 'halt':
       return { ...head, halt: { reason: work.reason } };
     case 'evaluate': {
-      const { kind: _, partOwners, temperatures, isForThresholds = false, isOfServed, ...rest } = work;
+      const { kind: _, partOwners, temperatures, isForThresholds = false, isOfServed, subset, ...rest } = work;
       const prompts = work.split === 'test' && !isOfServed ? (state.plan.prompts ?? []) : [];
       const lists = { partOwners: [...partOwners], temperatures: [...temperatures] };
       return {
@@ -74,6 +74,7 @@ export function directiveMessage(state: JobState): Directive | null {
           ...rest,
           ...lists,
           isForThresholds,
+          ...(subset && { subsetSamples: subset.samples }),
           ...(confidenceThreshold !== undefined && { confidenceThreshold }),
           prompts: prompts.map((tokens) => ({ tokens: [...tokens] })),
         },

@@ -103,8 +103,8 @@ export function pauseHere(state: JobState, now: number): Decision {
   const stopped: JobState = { ...state, stopping, ...(paused && { paused }) };
   const isStored = (restorePoints[0]?.step ?? 0) >= cursor.step;
   // The epoch's schedule is lost after a membership change or failover. The run then resumes from an earlier
-  // checkpoint.
-  const { schedule } = pending.schedules.at(-1) ?? {};
+  // checkpoint. A directive without steps takes none.
+  const { schedule } = pending.schedules.findLast((one) => one.schedule.cursor.step < cursor.step) ?? {};
   const isCheckpointExpected = (schedule && unstoredBestEpoch(schedule) === null) || isBeingStored(state);
   if (isStored || !isCheckpointExpected) return onTrainingStopped(stopped, now);
   return { state: { ...stopped, reason: 'saving a checkpoint' }, effects: [] };

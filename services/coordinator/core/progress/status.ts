@@ -119,7 +119,7 @@ export function jobProgress(
 }
 
 export type MetricsBySplit = Readonly<
-  Record<'train' | 'validation' | 'test' | 'retention', Readonly<Record<string, number>>>
+  Record<'train' | 'validation' | 'subset' | 'test' | 'retention', Readonly<Record<string, number>>>
 >;
 
 /**
@@ -131,6 +131,7 @@ export function metricsBySplit(state: JobState, heartbeats: readonly Heartbeat__
   return {
     train: currentSlowestBeat(state, heartbeats)?.metrics ?? byName(state.stages.at(-1)?.epochs.at(-1)),
     validation: byName(lastValidation(state)),
+    subset: byName(state.stages.at(-1)?.subset?.latest),
     test: byName(state.test),
     retention: { ...epochs.findLast(({ retention }) => retention !== undefined)?.retention },
   };

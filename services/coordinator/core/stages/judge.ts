@@ -9,6 +9,7 @@ import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { acceptedValue } from '../state/accepted-stages.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
+import { harmOf } from './subset-validation.ts';
 
 export interface EvaluatedEpoch {
   readonly epoch: number;
@@ -38,7 +39,7 @@ export function judgeEpoch(plan: StagePlan, stage: StageRecord, evaluated: Evalu
   const plateau = plan.advanceOn
     ? nextPlateau(plan.advanceOn, isTooEarly ? null : stage.plateau, measured(validation, plan.advanceOn.metric))
     : null;
-  const ended = forgotten ?? endOf(plan, epochInStage, plateau);
+  const ended = forgotten ?? harmOf(stage) ?? endOf(plan, epochInStage, plateau);
   return { isBest, best, plateau, ended };
 }
 

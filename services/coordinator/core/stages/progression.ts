@@ -8,6 +8,7 @@ import { assignParts } from '@thaw/common/data/evaluation-parts.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import { epochsOf, type StagePlan, stepsInEpoch } from '@thaw/job/job-plan.ts';
+import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { Ranking, RolledBack } from '@thaw/tasks/evaluation/measurements.ts';
 import { temperatureGrid } from '@thaw/tasks/objectives/classification/temperature.ts';
 import { withSchedule } from '../checkpoints/checkpoints.ts';
@@ -40,6 +41,7 @@ import {
 } from '../state/state.ts';
 import { endedEarly, isFinishDue, withoutUnvalidatedEpoch } from './finish-early.ts';
 import { initialPlateau, isWorse } from './judge.ts';
+import { epochStops } from './subset-validation.ts';
 
 /** Forms a generation from the ready trainers and enters the first untrained stage. */
 export function startTraining(state: JobState, now: number): Decision {
@@ -197,16 +199,23 @@ const continueEntry: Entry = { restoreDigest: '', resetOptimizer: false };
 
 /** Trains the whole epoch, or what is left of one that is resumed. */
 function trainEpoch(state: JobState, now: number, entry: Entry = continueEntry): Decision {
+  const { epoch, step } = state.cursor;
+  const { at } = state.resumed;
+  invariant(at !== null || step + 1 === epochStart(state), `epoch ${epoch} starts after step ${step}`);
+  const cursor = at ? state.cursor : { ...state.cursor, epochStartedAt: now };
+  return continueEpoch({ ...state, cursor }, at?.sums ?? null, entry);
+}
+
+/** Trains from the cursor up to the next validation. */
+export function continueEpoch(state: JobState, priorSums: TrainWork['priorSums'], entry = continueEntry): Decision {
   const { stage, epochInStage, epoch, step, stageFirstStep } = state.cursor;
   const plan = stagePlan(state, stage);
-  const { at } = state.resumed;
   const epochFirstStep = epochStart(state);
   const lastStep = epochFirstStep + stepsInEpoch(plan, epochInStage) - 1;
-  invariant(at !== null || step + 1 === epochFirstStep, `epoch ${epoch} starts after step ${step}`);
-  const cursor = at ? state.cursor : { ...state.cursor, epochStartedAt: now };
-  const steps = { firstStep: step + 1, lastStep, stageFirstStep, epochFirstStep, priorSums: at?.sums ?? null };
+  const stops = epochStops(plan, currentStage(state), { epochFirstStep, lastStep });
+  const steps = { firstStep: step + 1, ...stops, stageFirstStep, epochFirstStep, priorSums };
   const all = { restoring: [], checkpointMember: 0, transfer: null };
-  return directTraining({ ...state, cursor }, { stage, epoch, ...steps, ...entry, ...all });
+  return directTraining(state, { stage, epoch, ...steps, ...entry, ...all });
 }
 
 /** Issues a training directive, or the extraction pass if that is still due. */
@@ -235,6 +244,14 @@ export function evaluateEpoch(state: JobState): Decision {
   return evaluate({ ...state, phase: 'Evaluating', reason: 'validating' }, { split: 'validation', restoreDigest: '' });
 }
 
+/** Validates within an epoch. This takes seconds, so the job's phase stays Training. */
+export function evaluateSubset(state: JobState, sums: EpochSums__Output): Decision {
+  const { subset } = stagePlan(state, state.cursor.stage);
+  invariant(subset !== undefined, 'only a stage with a subset stops within an epoch');
+  const { parts, samples } = subset;
+  return evaluate(state, { split: 'validation', restoreDigest: '', parts, subset: { samples, sums } });
+}
+
 /** Measures the previous task: before training with the pretrained model, afterwards with the weights that members hold. */
 export function evaluatePreviousTask(state: JobState, { isBefore }: { readonly isBefore: boolean }): Decision {
   const reason = isBefore ? 'evaluating the previous task before training' : 'evaluating the previous task';
@@ -242,7 +259,9 @@ export function evaluatePreviousTask(state: JobState, { isBefore }: { readonly i
   return evaluate({ ...state, phase: 'Evaluating', reason }, { split: 'retention', restoreDigest });
 }
 
-interface Evaluation {
+interface Evaluation extends Pick<Extract<Work, { kind: 'evaluate' }>, 'subset'> {
+  /** By default, the number of parts of the whole split. */
+  readonly parts?: number;
   readonly split: EvaluatedSplit;
   readonly restoreDigest: string;
   readonly temperatures?: readonly number[];
@@ -254,9 +273,9 @@ interface Evaluation {
 }
 
 function evaluate(state: JobState, { split, restoreDigest, temperatures = [], ...of }: Evaluation): Decision {
-  const { stage = state.cursor.stage, isForThresholds, isOfServed, isOfBest } = of;
+  const { stage = state.cursor.stage, isForThresholds, isOfServed, isOfBest, subset } = of;
   const { epoch } = state.cursor;
-  const partOwners = ownersOf(state, split);
+  const partOwners = assignParts(of.parts ?? state.plan.parts[split] ?? 0, state.generation?.shardOwners ?? []);
   return issueDirective(state, {
     kind: 'evaluate',
     stage,
@@ -268,11 +287,8 @@ function evaluate(state: JobState, { split, restoreDigest, temperatures = [], ..
     ...(isForThresholds && { isForThresholds }),
     ...(isOfServed && { isOfServed }),
     ...(isOfBest && { isOfBest }),
+    ...(subset && { subset }),
   });
-}
-
-function ownersOf({ plan, generation }: JobState, split: EvaluatedSplit): readonly number[] {
-  return assignParts(plan.parts[split] ?? 0, generation?.shardOwners ?? []);
 }
 
 /** Reissues the same work to a new generation and drops the partial results. */

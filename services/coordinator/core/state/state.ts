@@ -236,6 +236,8 @@ export type Work =
       readonly isOfBest?: true;
       /** The revision of the directive that began the evaluation, if a member has been lost since. */
       readonly firstRevision?: number;
+      /** Set for a validation within an epoch: the subset's size, and the training sums with which the epoch continues. */
+      readonly subset?: { readonly samples: number; readonly sums: EpochSums__Output };
     }
   | { readonly kind: 'store'; readonly member: number }
   | { readonly kind: 'rankBlocks'; readonly restoreDigest: string }
@@ -258,6 +260,8 @@ export interface TrainWork {
   readonly epoch: number;
   readonly firstStep: number;
   readonly lastStep: number;
+  /** Set if training stops after this earlier step, for a validation on the subset. */
+  readonly stopStep?: number;
   readonly stageFirstStep: number;
   /** The state to load first: a digest, `sourceState` for the pretrained weights, or empty for none. */
   readonly restoreDigest: string;
@@ -324,6 +328,7 @@ export interface StageRecord {
   /** The newest epochs and the best one; older ones are only in the event log (epochRecordsPerStageMax). */
   readonly epochs: readonly EpochRecord[];
   readonly plateau: PlateauState | null;
+  readonly subset?: SubsetRecord;
   /** The stage's initial state, in jobs that can roll back. */
   readonly entry?: StoredState;
   /** Set if the stage was rolled back. Its metrics remain, but its states are deleted. */
@@ -332,6 +337,15 @@ export interface StageRecord {
   readonly ranking?: Ranking;
   /** The stage's best epoch so far; `stored` is null until a member has stored its state. */
   readonly best: { readonly epoch: number; readonly value: number; readonly stored: StoredState | null } | null;
+}
+
+/** A stage's metrics on the validation subset: before its first step, and after `step`. */
+export interface SubsetRecord {
+  readonly baseline: Metrics;
+  readonly latest: Metrics;
+  readonly step: number;
+  /** The number of consecutive validations that were far below the baseline, and not recovering. */
+  readonly strikes: number;
 }
 
 export interface Baseline {

@@ -31,7 +31,7 @@ export interface StepDone {
   readonly rank: number;
   /** The highest sync point that every member has acknowledged. */
   readonly acknowledgedSyncPoint: number;
-  /** The member that stores the state at the epoch's end; null before the epoch's last step. */
+  /** The member that stores the state before a validation; null after other steps. */
   readonly endStoredBy: number | null;
   /** Sums over the epoch so far. */
   readonly sums: EpochSums;

@@ -2,7 +2,13 @@
 // members would wait for that, so rows are cached as the steps read them.
 
 import { plainView, viewOf } from '@thaw/common/data/epoch-order.ts';
-import { assignParts, evaluationPartCount, evaluationParts, partsOwnedBy } from '@thaw/common/data/evaluation-parts.ts';
+import {
+  assignParts,
+  evaluationPartCount,
+  evaluationParts,
+  partsOwnedBy,
+  spreadOver,
+} from '@thaw/common/data/evaluation-parts.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { FillPurpose } from '../../cache/cache-filler.ts';
@@ -21,13 +27,14 @@ export interface FillWork extends Assignment {
 }
 
 export function epochData(work: FillWork): EpochData & { readonly afterValidation: Upcoming } {
-  const afterValidation = nextEpoch(work);
+  const afterValidation = nextSteps(work);
+  const subset = work.directive.stopStep === undefined ? undefined : work.runtime.stage.subsetValidation;
   let validation: SampleRef[] | undefined;
   return {
     fill: () => fillFeatures(work),
     batchesOf: keptBatches(work),
     afterEpoch(count) {
-      validation ??= validationRefs(work);
+      validation ??= validationRefs(work, subset?.samples);
       return listedFrom(validation, 0, afterValidation)(count);
     },
     afterValidation,
@@ -44,12 +51,16 @@ function keptBatches(work: FillWork): EpochData['batchesOf'] {
   };
 }
 
-/** The samples of the stage's next epoch, if it has one. */
-function nextEpoch(work: FillWork): Upcoming {
-  const { directive: current, runtime } = work;
+/** The samples of the rest of the epoch, or else of the stage's next epoch, if it has one. */
+function nextSteps(work: FillWork): Upcoming {
+  const { runtime } = work;
+  const { stopStep, ...current } = work.directive;
   const firstStep = current.lastStep + 1;
   const lastStep = Math.min(firstStep + runtime.stepsPerEpoch, current.stageFirstStep + runtime.stageSteps) - 1;
-  const directive = { ...current, epoch: current.epoch + 1, epochFirstStep: firstStep, firstStep, lastStep };
+  const directive =
+    stopStep !== undefined
+      ? { ...current, firstStep: stopStep + 1 }
+      : { ...current, epoch: current.epoch + 1, epochFirstStep: firstStep, firstStep, lastStep };
   return samplesAfter({
     directive,
     runtime,
@@ -111,9 +122,13 @@ export function viewRefs(work: FillWork, rows: Uint32Array): SampleRef[][] {
 }
 
 /** The validation samples that this member will evaluate, unless the membership changes first. */
-function validationRefs({ context, generation, rank }: FillWork): SampleRef[] {
-  const [samples, blockSize] = [context.manifest.sets.validation.ids.length, blockSizeOf(context.graph)];
-  const parts = evaluationParts(samples, blockSize, evaluationPartCount(samples, blockSize, context.job));
+function validationRefs({ context, generation, rank }: FillWork, samplesMax?: number): SampleRef[] {
+  const [all, blockSize] = [context.manifest.sets.validation.ids.length, blockSizeOf(context.graph)];
+  const samples = Math.min(all, samplesMax ?? all);
+  const parts = spreadOver(
+    all,
+    evaluationParts(samples, blockSize, evaluationPartCount(samples, blockSize, context.job)),
+  );
   const owned = partsOwnedBy(rank, assignParts(parts.length, generation.shardOwners), parts);
   return [...owned.values()].flat().map((index) => ({ set: 'validation', index, view: 0 }));
 }

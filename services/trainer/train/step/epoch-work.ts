@@ -33,7 +33,7 @@ export interface EpochData {
   /** Computes the features that the epoch will read and the cache lacks. */
   fill(): Promise<void>;
   batchesOf(shards: readonly number[]): EpochBatches;
-  /** The samples that this member is likely to read after the epoch. */
+  /** The samples that this member is likely to read after the directed steps. */
   readonly afterEpoch?: Upcoming;
 }
 

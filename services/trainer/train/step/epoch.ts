@@ -2,7 +2,7 @@
 // job, the step and the shard, never on which trainer computes them.
 
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
-import { localStepsOf, type Round, roundsOf } from '@thaw/schedule/rounds.ts';
+import { localStepsOf, type Round, roundsOf, stopStepOf } from '@thaw/schedule/rounds.ts';
 import { noSums, unpackMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { StepResult } from '../../collective/collective.ts';
 import { trainRound } from '../rounds/local-steps.ts';
@@ -20,7 +20,7 @@ export interface EpochResult {
   readonly sums: EpochSums__Output;
   /** Bytes that the exchanges have sent and received. */
   readonly reducedBytes: number;
-  /** The last applied step. It precedes the epoch's last step if the members agreed to halt. */
+  /** The last applied step. It precedes the directive's stop if the members agreed to halt. */
   readonly appliedStep: number;
   readonly seconds: StepClock['total'];
   /** Precomputes this member's gradients for the next step. Throws Superseded between shards if a directive arrives. */
@@ -43,7 +43,7 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
     reducedBytes += bytes.sent + bytes.received;
     work.applied(appliedStep, sums);
     observer.finished(outcome, epoch.clock.lap());
-    const endStoredBy = appliedStep === directive.lastStep ? directive.checkpointMember : null;
+    const endStoredBy = appliedStep === stopStepOf(directive) ? directive.checkpointMember : null;
     await checkpoints.afterStep({ term, revision, rank, step: appliedStep, acknowledgedSyncPoint, endStoredBy, sums });
     if (checkpoints.isHaltAgreed({ revision, acknowledgedSyncPoint })) break;
   }

@@ -1,14 +1,14 @@
-// The order in which a member reads samples: the rest of its epoch, then its validation parts, then the next epoch. The
+// The order in which a member reads samples: its directed steps, then its validation parts, then the next steps. The
 // read-ahead queue follows it. If the coordinator decides otherwise, some reads are wasted, but no result changes.
 
-import { type BatchPosition, localStepsOf, roundsOf } from '@thaw/schedule/rounds.ts';
+import { type BatchPosition, type DirectedSteps, localStepsOf, roundsOf } from '@thaw/schedule/rounds.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { Upcoming } from '../../cache/read-ahead.ts';
 import type { EpochBatches } from './epoch-batches.ts';
 import type { EpochWork } from './epoch-work.ts';
 
 export interface EpochOrder {
-  readonly directive: Pick<EpochWork['directive'], 'firstStep' | 'lastStep'>;
+  readonly directive: DirectedSteps;
   readonly runtime: { readonly stage: Pick<EpochWork['runtime']['stage'], 'localSteps'> };
   /** The member's shards, in ascending order. */
   readonly shards: readonly number[];
@@ -37,12 +37,12 @@ export function listedFrom(refs: readonly SampleRef[], start: number, later?: Up
 
 /** In a round, each shard takes all its steps before the next shard begins. */
 function* batchesAfter(
-  { directive: { firstStep, lastStep }, runtime, shards }: EpochOrder,
-  current: BatchPosition = { step: firstStep, shard: -1 },
+  { directive, runtime, shards }: EpochOrder,
+  current: BatchPosition = { step: directive.firstStep, shard: -1 },
 ): Generator<BatchPosition> {
   const localSteps = localStepsOf(runtime.stage);
-  const roundStart = current.step - ((current.step - firstStep) % localSteps);
-  for (const { first, last } of roundsOf({ firstStep: roundStart, lastStep }, localSteps)) {
+  const roundStart = current.step - ((current.step - directive.firstStep) % localSteps);
+  for (const { first, last } of roundsOf({ ...directive, firstStep: roundStart }, localSteps)) {
     const isCurrent = first === roundStart;
     for (const shard of shards.filter((one) => !isCurrent || one >= current.shard)) {
       const from = isCurrent && shard === current.shard ? current.step + 1 : first;
