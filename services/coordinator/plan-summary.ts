@@ -22,6 +22,7 @@ import { gpuMemoryBytes } from '@thaw/plan/gpu-memory.ts';
 import { nextBlocks } from '@thaw/plan/next-blocks.ts';
 import { type PreparedJob, type PreparedStage, withoutCompilation } from '@thaw/plan/prepared-job.ts';
 import { exchangeSize, networkBytesPerStep } from '@thaw/plan/stage-exchange.ts';
+import { atLargestHead } from '@thaw/plan/stage-tensors.ts';
 import { cachedSamples, stageBytes, type TrainerNeeds, trainerNeeds, viewsUsed } from '@thaw/plan/trainer-needs.ts';
 import { type TrainingMethod, trainingMethods } from '@thaw/plan/training-methods.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
@@ -248,13 +249,15 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
     ...(stage.readsCopies && { copies: copySizes(prepared) }),
     cacheBytes: prefixComputes(partition) ? cachedSamples(prepared, views) * sampleBytesAt(graph, partition) : 0,
     storedBefore: isCachedEarlier(widestCuts(graph, job.stages), job.stages.indexOf(stage)),
-    trainerBytesAtMin: stageBytes(prepared, planned).memoryBytes,
-    ...(job.trainers.gpus > 0 && { gpuMemoryBytes: gpuMemoryBytes(prepared, planned) }),
+    trainerBytesAtMin: stageBytes(...atLargestHead(prepared, planned)).memoryBytes,
+    ...(job.trainers.gpus > 0 && { gpuMemoryBytes: gpuMemoryBytes(...atLargestHead(prepared, planned)) }),
   };
 }
 
 function compilationSummary(opByOp: PreparedJob): NonNullable<PlanSummary['compilation']> {
-  return { fallbackGpuMemoryBytes: Math.max(...opByOp.stages.map((stage) => gpuMemoryBytes(opByOp, stage))) };
+  return {
+    fallbackGpuMemoryBytes: Math.max(...opByOp.stages.map((stage) => gpuMemoryBytes(...atLargestHead(opByOp, stage)))),
+  };
 }
 
 function rankedSummary({ graph, job }: PreparedJob, stage: ResolvedStage): StageSummary['ranked'] {

@@ -17,6 +17,7 @@ import { searchInBackground } from '@thaw/datasets/near-duplicates/background-se
 import { readabilityCheck } from '@thaw/datasets/remote/object-faults.ts';
 import { sharedFeatureFolder } from '@thaw/plan/feature-space.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { runEstimates } from '@thaw/plan/run-estimates.ts';
 import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
@@ -257,6 +258,7 @@ async function coordinate({
     trainerSlots: options.trainerSlots && trainerSlotsIn(availableMemory(), needs, options.trainerSlots),
     isReplaced: options.replaced !== undefined,
     exporter: resultExporter({ out, prepared, blobs, clock: systemClock, ...(duplicateSearch && { duplicateSearch }) }),
+    replan: (head) => runEstimates(prepared, options, head),
     withdraw: () => removeExport(out),
     stages: createStageCache({ cacheDirectory, bytesMax: stageBytes, since: stagesSince, blobs, log, wall }),
     checkpoints: checkpointStore(blobs),

@@ -9,12 +9,10 @@ import { isRemoteData } from '@thaw/datasets/remote/remote-files.ts';
 import { lowerRateSettings, settingAdvice } from '@thaw/job/corrections.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
-import { engineTimes } from '@thaw/plan/engine-times.ts';
 import { cacheWarning } from '@thaw/plan/feature-space.ts';
-import { stageSecondsByTrainers } from '@thaw/plan/gpu-step-time.ts';
 import type { PrepareOptions } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { unfreezingCost, unfreezingText } from '@thaw/plan/unfreezing-cost.ts';
+import { runEstimates } from '@thaw/plan/run-estimates.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { checkPackBucket } from './adapters/pack-bucket.ts';
@@ -197,15 +195,10 @@ async function wasSuspended(out: string): Promise<boolean> {
 function planWithOptions(prepared: PreparedJob, text: JobText, options: ServeOptions): PreparedJob['plan'] {
   const { job, plan } = prepared;
   const { pause, finish, allowEngineChange, useAllTrainers } = options;
-  const unfreezing = unfreezingCost(prepared);
   return {
     ...plan,
-    ...(unfreezing && { costNote: unfreezingText(unfreezing) }),
+    ...runEstimates(prepared, options),
     ...(options.cacheWarning && { warnings: [...(plan.warnings ?? []), options.cacheWarning] }),
-    ...(job.trainers.gpus > 0 && {
-      stageSeconds: stageSecondsByTrainers(prepared, options.launched ? 'machine' : 'nodes'),
-    }),
-    ...(!plan.usualTimes && { engineTimes: engineTimes(prepared) }),
     ...(useAllTrainers && { usesAllTrainers: true }),
     ...(pause && { pause }),
     lowerRates: lowerRateSettings(parseJobFile(text.jobText, text.fileName, text.set).job.spec, job).map((setting) =>

@@ -13,8 +13,7 @@ import { adapterKernels } from '@thaw/graph/adapters/adapters.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
-import { gpuBytesNeeded } from '@thaw/plan/gpu-batches.ts';
-import { type PreparedJob, withoutCompilation } from '@thaw/plan/prepared-job.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from './adapters/blob-store.ts';
 
 export interface StoreOptions {
@@ -35,9 +34,6 @@ export async function storeArtifacts(prepared: PreparedJob, storing: StoreOption
   for (const values of weightBlobs(graph, weights)) weightsDigests.push(await storeWeights(values, storing));
   return {
     ...plan,
-    ...(job.trainers.gpus > 0 && {
-      stageGpuBytes: prepared.stages.map((stage) => gpuBytesNeeded(withoutCompilation(prepared), stage)),
-    }),
     artifacts: {
       job: await blobs.put(canonicalJson(job)),
       graph: await blobs.put(canonicalJson(graph)),

@@ -7,11 +7,20 @@ import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { headInput, replaceHead } from '@thaw/graph/head.ts';
 import { type HeadCandidate, withBlocksUpTo } from '@thaw/graph/head-search/candidates.ts';
+import { pooledWidth, storedShapeOf } from '@thaw/graph/head-search/clip-pooling.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 
 interface JobModel {
   readonly job: ResolvedJob;
   readonly graph: Graph;
+}
+
+/** The candidate that needs the most memory: the whole backbone with the widest pooling. Null without a search. */
+export function largestCandidate({ job, graph }: JobModel): HeadCandidate | null {
+  const { cut, search } = job.model;
+  const shape = storedShapeOf(graph);
+  const [pooling] = search?.poolings.toSorted((a, b) => pooledWidth(shape, b) - pooledWidth(shape, a)) ?? [];
+  return pooling ? { cut, pooling } : null;
 }
 
 /** The backbone's weights keep their names and shapes. The head needs new initial weights. */

@@ -48,6 +48,8 @@ export interface JobPlan extends BadSampleLimit {
   readonly chunks?: number;
   /** Absent if the backbone's depth and the head are fixed. */
   readonly headSearch?: HeadSearchPlan;
+  /** Set once the estimates are those of the model that the head search has chosen. */
+  readonly isReplanned?: true;
   readonly stages: readonly StagePlan[];
   /** Each stage's estimated training time on 1, 2, … trainers. Absent in CPU jobs and older plans. */
   readonly stageSeconds?: readonly (readonly number[])[];
@@ -106,6 +108,9 @@ export interface JobPlan extends BadSampleLimit {
   /** Set by `--allow-engine-change`: the run may continue on an engine with different results. */
   readonly allowsEngineChange?: true;
 }
+
+/** The fields that depend on the model's size, and affect no weights. */
+export type RunEstimates = Pick<JobPlan, 'usualTimes' | 'engineTimes' | 'stageSeconds' | 'stageGpuBytes' | 'costNote'>;
 
 export interface EarlierJob {
   readonly isResumed: boolean;

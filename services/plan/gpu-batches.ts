@@ -6,6 +6,7 @@ import { localStepsOf, localStepsShardsMax } from '@thaw/schedule/rounds.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
 import { oversizedTensor } from './gpu-tensors.ts';
 import { type PreparedJob, type PreparedStage, withoutCompilation } from './prepared-job.ts';
+import { atLargestHead } from './stage-tensors.ts';
 
 /** Allowance for the CUDA context, cuDNN's workspace and fragmentation, which gpuMemoryBytes() does not include. */
 export const gpuReserveBytes = 1e9;
@@ -71,7 +72,7 @@ export function fitsGpu(prepared: PreparedJob, stage: PreparedStage, gpu: Target
 
 /** An upper bound on the GPU memory that training a stage takes. */
 export function gpuBytesNeeded(prepared: PreparedJob, stage: PreparedStage): number {
-  return Math.ceil(gpuMemoryBytes(prepared, stage) / estimateShareMin + gpuReserveBytes);
+  return Math.ceil(gpuMemoryBytes(...atLargestHead(prepared, stage)) / estimateShareMin + gpuReserveBytes);
 }
 
 /** The job with these local steps, one value per stage. As in a job file, they have no effect with one shard. */
@@ -117,6 +118,6 @@ function layoutOf(prepared: PreparedJob): BatchLayout {
     shards: data.shards,
     microBatch: train.microBatch,
     stages: stages.flatMap(({ name, microBatch }) => (microBatch === train.microBatch ? [] : [{ name, microBatch }])),
-    gpuMemoryBytes: Math.max(...prepared.stages.map((stage) => gpuMemoryBytes(prepared, stage))),
+    gpuMemoryBytes: Math.max(...prepared.stages.map((stage) => gpuMemoryBytes(...atLargestHead(prepared, stage)))),
   };
 }

@@ -6,11 +6,7 @@ import { shardSize } from '@thaw/common/data/shards.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
-import { stageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
-import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
-import { partitionFor } from '@thaw/graph/stages/partition.ts';
-import { rankedCount, requireRankable, withBlocksBySize, withEveryBlock } from '@thaw/graph/stages/ranked.ts';
-import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { rankedCount, requireRankable } from '@thaw/graph/stages/ranked.ts';
 import { timeLine, windowsOfSample } from '@thaw/graph/windows.ts';
 import type { StagePlan } from '@thaw/job/job-plan.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
@@ -28,6 +24,7 @@ import { requireGpuTensors } from './gpu-tensors.ts';
 import { requireCutmixGrid } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { compiled, plannedRules } from './rule-list.ts';
+import { stageTensors } from './stage-tensors.ts';
 
 interface StageInputs extends Pick<SizedJob, 'weights'>, Pick<RuleContext, 'trace'> {
   readonly job: ResolvedJob;
@@ -73,28 +70,19 @@ interface StageOptions {
 function prepareStage(graph: Graph, job: ResolvedJob, options: StageOptions): PreparedStage {
   const stage = job.stages[options.index] as ResolvedStage;
   requireRankable(graph, stage.select);
-  const { tensors, layers } = selectTrainable(graph, withBlocksBySize(stage, graph, 'largest').select);
-  // The ranking is not known yet, so assume that any block may be trained.
-  const deepest = withEveryBlock(stage, graph);
-  const statistics = stageStatistics(graph, deepest);
+  const { trainable, layers, statistics, partition } = stageTensors(graph, stage);
   const warnings = checkStatistics({
     stage,
     statistics,
-    tensors: tensors.length,
+    tensors: trainable.length,
     shards: job.data.shards,
     trainSamples: options.manifest.sets.train.ids.length,
     views: job.data.views,
   });
-  const changing = selectTrainable(graph, deepest.select).tensors.map(({ name }) => name);
-  const partition = partitionFor(
-    stageGraph(graph, stage),
-    [...changing, ...statisticsNames(statistics.moved)],
-    stage.boundary,
-  );
   requireFrozenWindows(graph, stage, partition);
-  if (job.trainers.gpus > 0) requireGpuTensors(job.task, graph, { stage, partition, trainable: tensors });
+  if (job.trainers.gpus > 0) requireGpuTensors(job.task, graph, { stage, partition, trainable });
   const plan = withSubset(stagePlan(job, stage, options), stage, { job, graph, ...options });
-  return { stage, plan, trainable: tensors, layers, statistics, partition, warnings };
+  return { stage, plan, trainable, layers, statistics, partition, warnings };
 }
 
 /** Rejects training a windowed backbone, because every step would have to run it on all windows of a sample. */

@@ -33,6 +33,7 @@ import { gpuHostBytes } from './gpu-host-memory.ts';
 import { inputValues } from './gpu-times.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import { atLargestHead } from './stage-tensors.ts';
 
 const floatBytes = 4;
 /** Memory of a trainer before its weights, as measured: Node, TensorFlow's library, and its working memory. */
@@ -82,7 +83,7 @@ export function trainerSlotsIn(
 /** `cores` is the number of CPU cores on which a GPU's data loader runs. By default, it is as large as it can be. */
 export function trainerNeeds(prepared: PreparedJob, cores = loaderCoresMax): TrainerNeeds {
   const { job, graph } = prepared;
-  const stages = prepared.stages.map((stage) => stageBytes(prepared, stage));
+  const stages = prepared.stages.map((stage) => stageBytes(...atLargestHead(prepared, stage)));
   const weights = floatBytes * parametersOf(graph.layers);
   const cacheBytes = diskCacheBytes(prepared);
   const hasGpu = job.trainers.gpus > 0;

@@ -1,4 +1,4 @@
-// Estimates the LoRA stage of the preset `lp-lora`, for all epochs and the whole backbone. The stage takes longer if
+// Estimates the LoRA stage of the preset `lp-lora`, for all epochs. The stage takes longer if
 // trainers have fewer cores for decoding than the estimate assumes. Pure.
 
 import { plural, roughTimeText } from '@thaw/common/text/number-text.ts';

@@ -20,14 +20,16 @@ import { sampleWork } from './gpu-pass-time.ts';
 import { defaultHardware } from './gpu-step-time.ts';
 import { type PrepareOptions, prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
-import { featureLevelBytes } from './trainer-needs.ts';
+import { runEstimates } from './run-estimates.ts';
+import { withCandidate } from './stage-tensors.ts';
+import { featureLevelBytes, trainerNeeds } from './trainer-needs.ts';
 import { unfreezingCost } from './unfreezing-cost.ts';
 
 const folder = await temporaryFolder({ after });
 
 before(async () => {
   for (const name of clipModelNames) await writeClipModel(path.join(folder, name), name);
-  for (const clips of [31, 999, 1000, 20_000, 48_000]) {
+  for (const clips of [31, 999, 1000, 20_000]) {
     await writeFlashClips(folder, clips);
     await rename(path.join(folder, 'flashes.csv'), path.join(folder, `${clips}.csv`));
   }
@@ -45,13 +47,22 @@ function prepare(clips: number, set: string[] = [], options: Partial<PrepareOpti
   });
 }
 
-it('only a long LoRA epoch of the newest defaults is validated on a subset, at the ends of rounds', async () => {
-  const subsetsOf = async (clips: number, set: string[] = []) =>
-    (await prepare(clips, set)).plan.stages.flatMap(({ name, subset }) =>
-      subset ? [[name, subset.everySteps, subset.samples]] : [],
-    );
-  assert.deepEqual(await subsetsOf(48_000, ['train.microBatch=2', 'train.localSteps=8']), [['lora', 504, 8]]);
-  assert.deepEqual([await subsetsOf(48_000, ['defaults=5']), await subsetsOf(20_000)], [[], []]);
+it('memory is planned for the largest candidate, and the estimates then follow the chosen one', async () => {
+  const prepared = await prepare(1000, ['trainers.gpus=1']);
+  const candidates = candidatesOf(prepared.job.model.search ?? assert.fail());
+  const before = runEstimates(prepared, { launched: false });
+  const chosen = candidates.map((head) => runEstimates(prepared, { launched: false }, head));
+  const gpuBytes = chosen.map(({ stageGpuBytes }) => Number(stageGpuBytes?.[1]));
+  const hostBytes = candidates.map((head) => trainerNeeds(withCandidate(prepared, head)).memoryBytes);
+  assert.deepEqual(
+    [before.stageGpuBytes?.[1], trainerNeeds(prepared).memoryBytes],
+    [Math.max(...gpuBytes), Math.max(...hostBytes)],
+  );
+  assert.ok(Number(gpuBytes[0]) < Math.max(...gpuBytes));
+  assert.deepEqual(chosen[0]?.engineTimes, before.engineTimes);
+  const shallow = chosen.at(-1);
+  assert.ok(Number(shallow?.engineTimes?.rowSeconds) < Number(before.engineTimes?.rowSeconds));
+  assert.ok(Number(shallow?.stageSeconds?.[1]?.[0]) < Number(before.stageSeconds?.[1]?.[0]));
 });
 
 function summaryOf({ job: { model, data, stages } }: PreparedJob) {

@@ -96,6 +96,8 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
       return endedText(event, run);
     case 'headChosen':
       return prose(`head: ${chosenHeadText(event)}`, 'plain');
+    case 'jobReplanned':
+      return prose(`with this head, ${event.costNote}`, 'plain');
     case 'blocksRanked':
       return prose(rankingText(event), 'plain');
     case 'badSamples':

@@ -268,6 +268,8 @@ export type LogEntry =
     }
   /** The backbone's depth and the head's pooling were chosen. */
   | ({ readonly kind: 'headChosen' } & ChosenHead)
+  /** The chosen depth and pooling have changed the estimated time of unfreezing. */
+  | { readonly kind: 'jobReplanned'; readonly costNote: string }
   /** The blocks were ranked for unfreezing. */
   | {
       readonly kind: 'blocksRanked';

@@ -48,7 +48,8 @@ it('a video transformer trains without TF32 if the job asks for float32', async 
 });
 
 it('the head search and the LoRA stage of a video job run without a CPU fallback', async (context) => {
-  const job = await aGpuJob(context, stagedVideoWorkload);
+  // On so small a GPU, the trainer first checks that the largest head fits.
+  const job = await aGpuJob(context, stagedVideoWorkload, { NULL_GPU_MIB: '1800' });
   await trainOnGpu(job);
   const { head, stages } = await reportIn(job.out);
   assert.deepEqual([head?.samples, stages.map(({ steps }) => steps)], [40, [8, 8]]);

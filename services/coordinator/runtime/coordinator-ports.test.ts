@@ -44,6 +44,15 @@ it('a bad sample recorded in a cached stage is not counted again when a trainer 
   );
 });
 
+it('a job with a chosen head is planned again, once', async () => {
+  const head = { cut: 'early', pooling: 'mean', samples: 1, candidates: [] } as const;
+  let calls = 0;
+  const replan: CoordinatorPorts['replan'] = ({ cut }) => ({ costNote: cut, stageGpuBytes: [++calls] });
+  const { coordinator, journal } = aWorld({ ...new JobDriver(aPlan()).state, head }, { replan });
+  const { plan } = await afterMessages(coordinator, { hello: aHello(0) }, { ready: aReady() });
+  assert.deepEqual([plan.costNote, plan.stageGpuBytes, journal.includes('stream jobReplanned')], ['early', [1], true]);
+});
+
 it('a stored checkpoint records the unreadable samples that trainers have reported', async () => {
   const { state } = training(1);
   const kept: unknown[] = [];

@@ -8,6 +8,7 @@ import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { newEvents } from '@thaw/results/job-event.ts';
 import { decide } from '../core/decide.ts';
+import { replanned } from '../core/extraction/replan.ts';
 import { scaleProblem } from '../core/membership/members.ts';
 import { welcomeMessage } from '../core/membership/welcome.ts';
 import { resumeProblem, suspendProblem } from '../core/pauses/suspending.ts';
@@ -251,7 +252,7 @@ export class Coordinator {
     let state = this.#state;
     for (const event of events) {
       const decision = decide(state, event, now);
-      state = decision.state;
+      state = replanned(decision.state, now, this.#ports.replan);
       effects.push(...decision.effects);
       this.#unstorable ||= event.kind === 'broken' && event.code === 'BrokerLost';
     }

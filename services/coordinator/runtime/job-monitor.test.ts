@@ -3,6 +3,7 @@ import { it } from 'node:test';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
 import type { Resource } from '@thaw/results/outlook.ts';
+import { replanned } from '../core/extraction/replan.ts';
 import { chunksFor } from '../core/membership/directive.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';
 import { membersOf } from '../testing/driver-actions.ts';
@@ -82,6 +83,32 @@ it('remaining time, percentage and throughput follow the measured speed instead 
   assertAbout(outlook.samplesPerSecond, 2);
   assertAbout(outlook.samplesDone, 400);
   assert.deepEqual([outlook.operation, outlook.action, outlook.samplesPlanned], ['Extracting', 'extracted', 2000]);
+});
+
+it('the time left follows the chosen depth at once, and ignores the time that scoring took', () => {
+  const timesAt = (rowSeconds: number) => ({
+    stages: [{ passSeconds: 2000 * rowSeconds, shardSeconds: 100 * rowSeconds }],
+    testSeconds: 0,
+    rowSeconds,
+  });
+  const headSearch = { cuts: ['whole'], poolings: ['mean'], samples: 100, chunks: 10 } as const;
+  const { play, run, progress } = aPass(1, { headSearch, usualTimes: timesAt(0.1) });
+  run(50);
+  const whole = Number(run(50, { rowsPerSecond: 0 }).remainingSeconds);
+  const scores = [{ cut: 'whole', pooling: 'mean', score: 1, samples: 100 }];
+  const extracted = {
+    revision: play.state.directivesIssued,
+    finished: [0],
+    capacity: 2,
+    room: 'job',
+    features: null,
+    scores,
+  };
+  play.dispatch({ kind: 'extracted', from: incarnationOf(0), extracted });
+  play.state = replanned(play.state, play.now, () => ({ usualTimes: timesAt(0.05) }));
+  assertAbout(progress().remainingSeconds, whole / 2);
+  for (let second = 1; second < 70; second++)
+    assertAbout(run(1, { rowsPerSecond: 4 }).remainingSeconds, whole / 2 - second);
 });
 
 it('the progress percentage rises smoothly through scaling, trainer loss, an outage and a failover', () => {

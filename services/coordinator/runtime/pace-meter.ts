@@ -2,6 +2,7 @@
 // extraction pass outlast the trainers that they were measured on.
 
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import { searchStepOf } from '../core/extraction/head-search.ts';
 import {
   type History,
   limitingResource,
@@ -11,6 +12,7 @@ import {
   type Pace,
   passDoubling,
   passRate,
+  scaledRate,
   secondsInStep,
 } from '../core/progress/pace.ts';
 import { operationOf } from '../core/progress/position.ts';
@@ -29,13 +31,21 @@ export function paceMeter(): PaceMeter {
   const histories = new Map<string, History>();
   const ratesByTrainers = new Map<number, number>();
   let pass: Pick<Pace, 'rowsPerSecond' | 'computeSecondsPerRow'> = noPace;
+  /** The planned time of a row, for the model to which the rates belong. */
+  let rowSeconds: number | undefined;
   let subject = '';
   let group = { trainers: 0, since: 0 };
 
   const forgetOtherWork = (state: JobState): void => {
-    const current = `${operationOf(state, [])} ${state.cursor.stage}`;
+    const current = `${operationOf(state, [])} ${state.cursor.stage} ${searchStepOf(state)}`;
     if (current !== subject) histories.clear();
     subject = current;
+    const planned = (state.plan.usualTimes ?? state.plan.engineTimes)?.rowSeconds;
+    if (planned && rowSeconds && planned !== rowSeconds) {
+      pass = scaledRate(pass, planned / rowSeconds);
+      ratesByTrainers.clear();
+    }
+    rowSeconds = planned;
   };
 
   const ofMembers = ({ generation }: JobState): History[] =>
@@ -55,7 +65,7 @@ export function paceMeter(): PaceMeter {
     observe(state, from, beat, now) {
       forgetOtherWork(state);
       histories.set(from, nextHistory(histories.get(from), beat));
-      if (state.directive?.work.kind === 'pass') measurePass(state, now);
+      if (state.directive?.work.kind === 'pass' && searchStepOf(state) !== 'scores') measurePass(state, now);
     },
     read(state) {
       forgetOtherWork(state);

@@ -6,6 +6,8 @@ import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import type { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
+import type { RunEstimates } from '@thaw/job/job-plan.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type {
@@ -105,6 +107,8 @@ export interface CoordinatorPorts {
   readonly stream: EventStream;
   readonly sessions: Sessions;
   readonly exporter: ResultExporter;
+  /** Estimates the job with the model that its head search has chosen. */
+  replan(head: HeadCandidate): RunEstimates;
   /** Removes the exported files. */
   withdraw(): Promise<void>;
   /** The stage cache. */

@@ -92,6 +92,15 @@ export function passRate(histories: readonly History[]): PassRate | null {
   };
 }
 
+/** The expected rate if a row's computation takes `factor` times as long, and its waits stay the same. */
+export function scaledRate({ rowsPerSecond, computeSecondsPerRow }: Omit<PassRate, 'ageSeconds'>, factor: number) {
+  const computeShare = Math.min(1, rowsPerSecond * computeSecondsPerRow);
+  return {
+    rowsPerSecond: rowsPerSecond / (1 + computeShare * (factor - 1)),
+    computeSecondsPerRow: factor * computeSecondsPerRow,
+  };
+}
+
 /**
  * Trainers are assumed to be independent, until the pass has run with two numbers of them. The speedup between those
  * then shows whether they share a limit, such as the bucket's bandwidth. `rates` has the job's rate by trainer count.

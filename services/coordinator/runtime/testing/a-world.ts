@@ -51,6 +51,7 @@ export function aWorld(taken: JobState, changes: Partial<CoordinatorPorts> = {},
         return { weightsDigest: 'sha256:w' };
       },
     },
+    replan: () => ({}),
     withdraw: async () => void journal.push('withdraw'),
     discard: () => async () => undefined,
     loadCheckpoint: async () => ({ checkpoint: null, restorePoints: [], badSamples: [], damaged: [] }),

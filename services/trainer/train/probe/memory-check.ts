@@ -1,17 +1,18 @@
 // Runs one update of each stage on a GPU, with its optimizer state, shards and local steps. A job that does not fit then
-// fails before feature extraction, and not hours later. The updates are discarded.
+// fails before feature extraction, and not hours later. Before a head search, the model has the largest head. The updates are discarded.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { withBlocksBySize } from '@thaw/graph/stages/ranked.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
+import { largestCandidate } from '@thaw/job/chosen-model.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import type { StepResult } from '../../collective/collective.ts';
 import type { ShardWork } from '../../engine/engine.ts';
 import { withTrainingRemedies } from '../../engine/gpu-memory-error.ts';
 import { microBatchOf } from '../stage/micro-batch.ts';
-import { type JobModel, stageModel } from '../stage/stage-model.ts';
+import { adoptHead, type JobModel, stageModel } from '../stage/stage-model.ts';
 import { openProgram, openStep } from '../stage/stage-runtime.ts';
 import type { TrainState } from '../state/train-state.ts';
 import type { TrainingStep } from '../step/training-step.ts';
@@ -27,12 +28,16 @@ export function checkGpuMemory(planned: JobModel, rowBytes: number): void {
   const { context, model } = planned;
   if (!model.device) return;
   const uncheckedBytesMax = uncheckedShareMax * model.device.memory().freeBytes;
+  const stages = [...context.job.stages.entries()].filter(
+    ([index]) => (context.stageGpuBytes?.[index] ?? 0) > uncheckedBytesMax,
+  );
+  const largest = stages.length > 0 && largestCandidate(context);
+  const checked = largest ? adoptHead(planned, largest) : planned;
   // In this order, no stage changes the frozen weights of a compiled program, which the determinism check reuses.
-  for (const [index, stage] of [...context.job.stages.entries()].reverse()) {
-    if ((context.stageGpuBytes?.[index] ?? 0) <= uncheckedBytesMax) continue;
+  for (const [index, stage] of stages.reverse()) {
     try {
       runStage(
-        stageModel(planned, stage),
+        stageModel(checked, stage),
         { index, stage: withBlocksBySize(stage, context.graph, 'largest') },
         rowBytes,
       );
@@ -43,6 +48,7 @@ export function checkGpuMemory(planned: JobModel, rowBytes: number): void {
       if (!(thrown instanceof ThawError) || thrown.code !== 'NonFinite') throw thrown;
     }
   }
+  if (largest) model.writeWeights(new Map([...context.source].filter(([name]) => name.startsWith('head/'))));
 }
 
 function runStage(

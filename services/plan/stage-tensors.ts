@@ -1,0 +1,47 @@
+// The tensors that each stage trains, in the planned model or in a candidate of the head search. Pure.
+
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
+import { stageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
+import { partitionFor } from '@thaw/graph/stages/partition.ts';
+import { withBlocksBySize, withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { chosenModel, largestCandidate } from '@thaw/job/chosen-model.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+
+export function stageTensors(graph: Graph, stage: ResolvedStage): Omit<PreparedStage, 'stage' | 'plan' | 'warnings'> {
+  const { tensors, layers } = selectTrainable(graph, withBlocksBySize(stage, graph, 'largest').select);
+  // The ranking is not known yet, so assume that any block may be trained.
+  const deepest = withEveryBlock(stage, graph);
+  const statistics = stageStatistics(graph, deepest);
+  const changing = selectTrainable(graph, deepest.select).tensors.map(({ name }) => name);
+  const partition = partitionFor(
+    stageGraph(graph, stage),
+    [...changing, ...statisticsNames(statistics.moved)],
+    stage.boundary,
+  );
+  return { trainable: tensors, layers, statistics, partition };
+}
+
+/** The job after a search that has chosen this candidate. It serves only estimates, because it keeps the planned weights. */
+export function withCandidate(prepared: PreparedJob, candidate: HeadCandidate): PreparedJob {
+  const { job, graph } = chosenModel(prepared, candidate);
+  const { search: _, ...model } = job.model;
+  const stages = prepared.stages.map((one) => ({ ...one, ...stageTensors(graph, one.stage) }));
+  return { ...prepared, job: { ...job, model }, graph, stages };
+}
+
+/** Estimates ask for this once per stage and number of GPUs. */
+const largestJobs = new WeakMap<PreparedJob, PreparedJob>();
+
+/** A job and one of its stages with the largest head that its search may choose, for which memory must suffice. */
+export function atLargestHead(prepared: PreparedJob, stage: PreparedStage): [PreparedJob, PreparedStage] {
+  const candidate = largestCandidate(prepared);
+  if (!candidate) return [prepared, stage];
+  const largest = largestJobs.get(prepared) ?? withCandidate(prepared, candidate);
+  largestJobs.set(prepared, largest);
+  const own = largest.stages[prepared.stages.indexOf(stage)];
+  return [largest, own ?? { ...stage, ...stageTensors(largest.graph, stage.stage) }];
+}
