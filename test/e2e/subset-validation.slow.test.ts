@@ -1,23 +1,22 @@
-// Validation within epochs on real trainers. A module hook scales the rule's sizes down to a tiny dataset.
+// Validation within epochs on real trainers. A preloaded script scales the rule's sizes down to a tiny dataset.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, it } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { reportIn } from '../support/determinism.ts';
 import { flashInput, writeFlashClips, writeShallowModel } from '../support/fixtures/flash-clips.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { eventsOf, thawOutput } from '../support/thaw-process.ts';
 
 const cwd = await temporaryFolder({ after });
-const hook = String.raw`export async function load(url, context, next) {
-  const loaded = await next(url, context);
-  const source = String(loaded.source).replace(/\b(subsetSamples|intervalSamplesMin) = \d\w*/g, '$1 = 6');
-  return loaded.format === 'module' ? { ...loaded, source } : loaded;
-}`;
-const preload = `import { register } from 'node:module';
-if (/coordinator/.test(process.argv[1])) register(${JSON.stringify(pathToFileURL(path.join(cwd, 'hook.mjs')))});`;
+const preload = String.raw`const vm = require('node:vm');
+vm.Script = class extends vm.Script {
+  constructor(source, options) {
+    const scaled = source.replace(/\b(subsetSamples|intervalSamplesMin) = \d\w*/g, '$1 = 6');
+    super(scaled, scaled === source ? options : { ...options, cachedData: undefined });
+  }
+};`;
 
 async function run(out: string, trainers: number, env: NodeJS.ProcessEnv = {}) {
   await thawOutput(['run', 'job.yaml', '--trainers', String(trainers), '--out', out], { cwd, env });
@@ -40,9 +39,9 @@ it('validations within epochs change no weights, and are equal on one and two tr
     data: { source: 'file:flashes.csv', shards: 2 },
     train: { microBatch: 2, localSteps: 3, schedule: { preset: 'lp-lora', epochs: 2 } },
   };
-  const files = { 'job.yaml': JSON.stringify(job), 'hook.mjs': hook, 'preload.mjs': preload };
+  const files = { 'job.yaml': JSON.stringify(job), 'preload.cjs': preload };
   for (const [name, text] of Object.entries(files)) await writeFile(path.join(cwd, name), text);
-  const env = { NODE_OPTIONS: `--import ${JSON.stringify(path.join(cwd, 'preload.mjs'))}` };
+  const env = { NODE_OPTIONS: `--require ${JSON.stringify(path.join(cwd, 'preload.cjs'))}` };
   const alone = await run('alone', 1, env);
   assert.deepEqual(
     alone.points.map(({ step, count }) => [step, count]),

@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { parseJobFile } from '../parse.ts';
+import { resolveStages } from '../resolve.ts';
+
+for (const [clips, field, intervals] of [
+  [200_000, 'defaults=6', 12],
+  [48_000, 'trainers.replicas=4', 3],
+  [47_999, 'defaults=6', undefined],
+  [200_000, 'defaults=5', undefined],
+  [200_000, 'task=imageClassification', undefined],
+] as const) {
+  it(`a LoRA epoch on ${clips} samples with ${field} has ${intervals ?? 'no'} intervals`, () => {
+    const text = "task: videoClassification\nmodel: 'hf:a/b'\ndata: 'file:clips'";
+    const { spec } = parseJobFile(text, 'job.yaml', ['train.schedule.preset=lp-lora', field]).job;
+    const stages = resolveStages(spec, { blocks: 24, labels: { names: ['a', 'b'], values: new Uint32Array(clips) } });
+    assert.deepEqual(
+      stages.map(({ subsetValidation }) => subsetValidation?.intervals),
+      [undefined, intervals],
+    );
+  });
+}
