@@ -1,11 +1,12 @@
 // The first screen of the job dashboard: what the job is doing, how far it is, when it will end, what limits it, and
-// what more replicas would gain. No query may be empty: each ends in a negative value that a mapping shows as text.
+// whether it learns. No query may be empty: a number's ends in a negative value that a mapping shows as text.
 
 import { BigValueTextMode, ReduceDataOptionsBuilder } from '@grafana/grafana-foundation-sdk/common';
 import type { DashboardBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
-import { type Bottleneck, operations } from '@thaw/results/outlook.ts';
+import { taskNames } from '@thaw/common/task-names.ts';
+import { type Bottleneck, operations, type Resource } from '@thaw/results/outlook.ts';
 import { isTerminalPhase, phases } from '@thaw/results/phase.ts';
-import { metricRules } from '@thaw/tasks/tasks.ts';
+import { metricRules, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { inState, jobMetric, lastScraped, latest, rate } from './job-queries.ts';
 import {
   type Limits,
@@ -170,16 +171,18 @@ const answers = [
   ),
 ];
 
+/** Shown further down, because the samples repeat it while it changes. */
+export const featureExtraction = fact(
+  {
+    title: 'Feature extraction',
+    unit: 'percentunit',
+    width: 12,
+    description: 'Fraction of samples that the frozen layers have processed. Training steps start afterward.',
+  },
+  `max(${latest('thaw_coordinator_features_ratio')}) or 0 * ${operation('Indexing')}`,
+).height(8);
+
 const details = [
-  estimate({ title: 'Samples per second', unit: 'none' }, whileRunning(speed)).decimals(1),
-  fact(
-    {
-      title: 'Feature extraction',
-      unit: 'percentunit',
-      description: 'Fraction of samples that the frozen layers have processed. Training steps start afterward.',
-    },
-    `max(${latest('thaw_coordinator_features_ratio')}) or 0 * ${operation('Indexing')}`,
-  ),
   fact(
     {
       title: 'Unsaved training time',
@@ -193,16 +196,17 @@ const details = [
       [1800, 'red'],
     ],
   ),
-  estimate(
-    { title: 'Estimated end', unit: 'dateTimeAsLocalNoDateIfToday' },
-    `1000 * (time() + ${whileRunning(remaining)})`,
-  ),
   fact(
-    { title: 'Trainers ready', unit: 'none' },
+    { title: 'Trainers ready', unit: 'none', width: 3 },
     `0 * ${inState(...stopped)} or ${current('thaw_coordinator_trainers_ready')} or 0 * ${operation('Indexing')}`,
   ),
   estimate(
-    { title: 'Trainers advised', unit: 'none', description: 'Change the number with `kubectl scale` or `thaw scale`.' },
+    {
+      title: 'Trainers advised',
+      unit: 'none',
+      width: 3,
+      description: 'Change the number with `kubectl scale` or `thaw scale`.',
+    },
     whileRunning(current('thaw_coordinator_trainers_advised')),
   ),
 ];
@@ -211,10 +215,11 @@ const plainMetrics = [...metricRules].flatMap(([name, { shown }]) => (shown === 
 
 /** One value per stage, named like "2 lora: accuracy (rolled back)". */
 function byStage(title: string, description: string, metric: string) {
-  const joined = `label_join(${lastScraped(metric)}, "name", ";", "number", "stage", "metric", "outcome")`;
+  const outcomes = `label_replace(${lastScraped(metric)}, "outcome", "so far", "outcome", "training")`;
+  const joined = `label_join(${outcomes}, "name", ";", "number", "stage", "metric", "outcome")`;
   const named = `label_replace(${joined}, "name", "$1 $2: $3 ($4)", "name", "(.*?);(.*);(.*);(.*)")`;
   return stat(
-    { title, unit: 'percentunit', width: 10, description },
+    { title, unit: 'percentunit', width: 7, description },
     `max by (name) (${named}) or on () label_replace(vector(-1), "name", "stages", "", "")`,
     { legend: '{{name}}', mappings: [textMapping({ [-1]: 'None' })] },
   )
@@ -227,11 +232,6 @@ function byStage(title: string, description: string, metric: string) {
 }
 
 const stages = [
-  stat(
-    { title: 'Current stage', unit: 'none', description: 'None before and after training.' },
-    `max by (stage) (${jobMetric('thaw_coordinator_stage_info')}) or on () label_replace(vector(-1), "stage", "None", "", "")`,
-    { legend: '{{stage}}', mappings: [textMapping({ [-1]: 'None' })] },
-  ).textMode(BigValueTextMode.Name),
   byStage(
     'Best validation by stage',
     "The main validation metric at each stage's best epoch.",
@@ -243,6 +243,51 @@ const stages = [
     'thaw_coordinator_stage_metric_change',
   ),
 ];
+
+/** The primary metric of each task. */
+export const mainMetrics = [
+  ...new Set(taskNames.flatMap((task) => Object.keys(objectiveOf(task).metrics).slice(0, 1))),
+].join('|');
+
+/** A curve that starts with training. Until then, its query returns a hidden series. */
+function curve(options: PanelOptions, label: string, query: string) {
+  const orNone = `${query} or on () label_replace(vector(0), "${label}", "no data", "", "")`;
+  return timeSeries(options, { [`{{${label}}}`]: orNone }).overrideByName('no data', [
+    { id: 'custom.hideFrom', value: { legend: true, tooltip: true, viz: true } },
+  ]);
+}
+
+const trainingLoss = jobMetric('thaw_coordinator_metric', ', set="train", metric="loss"');
+const validated = jobMetric('thaw_coordinator_metric', `, set=~"validation|subset", metric=~"${mainMetrics}"`);
+
+const curves = [
+  curve(
+    { title: 'Training loss by stage', unit: 'none', description: 'The loss of the latest step.' },
+    'stage',
+    `max by (stage) (${jobMetric('thaw_coordinator_stage_info')}) * on () group_left () max(${trainingLoss})`,
+  ),
+  curve(
+    {
+      title: 'Validation metric',
+      unit: 'percentunit',
+      description:
+        'validation: the whole validation set, after each epoch. ' +
+        "subset: a fixed part of it, within long epochs. Its first value is the previous stage's.",
+    },
+    'name',
+    `label_join(${validated}, "name", " ", "set", "metric")`,
+  ).overrideByRegexp(`/ (${plainMetrics.join('|')})$/`, [{ id: 'unit', value: 'none' }]),
+];
+
+const resourceColors: Readonly<Record<Resource, string>> = {
+  compute: 'green',
+  bucket: 'red',
+  decoding: 'orange',
+  cache: 'yellow',
+  recomputation: 'purple',
+  exchange: 'blue',
+  idle: 'gray',
+};
 
 const resourceSeconds = rate('thaw_trainer_resource_seconds_total');
 
@@ -269,11 +314,20 @@ const charts = [
     {
       '{{resource}}': `sum by (resource) (${resourceSeconds}) / on () group_left () (sum(${resourceSeconds}) > 0) or on () label_replace(vector(0), "resource", "idle", "", "")`,
     },
-  ).max(1),
+  )
+    .max(1)
+    .overrides(
+      Object.entries(resourceColors).map(([options, fixedColor]) => ({
+        matcher: { id: 'byName', options },
+        properties: [{ id: 'color', value: { mode: 'fixed', fixedColor } }],
+      })),
+    ),
 ];
 
 export function withFirstScreen(board: DashboardBuilder): DashboardBuilder {
   board.withRow(row('Status and progress'));
-  for (const panel of [...answers, ...details, ...stages, ...charts]) board.withPanel(panel);
+  // Both rows of charts must fit on the screen.
+  for (const chart of [...curves, ...charts]) chart.height(6);
+  for (const panel of [...answers, ...curves, ...stages, ...details, ...charts]) board.withPanel(panel);
   return board;
 }

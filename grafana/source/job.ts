@@ -1,9 +1,8 @@
 // Dashboard of one job, on a cluster or a laptop.
 
 import { BigValueTextMode, ReduceDataOptionsBuilder } from '@grafana/grafana-foundation-sdk/common';
-import { taskNames } from '@thaw/common/task-names.ts';
-import { metricRules, objectiveOf } from '@thaw/tasks/tasks.ts';
-import { withFirstScreen } from './first-screen.ts';
+import { metricRules } from '@thaw/tasks/tasks.ts';
+import { featureExtraction, mainMetrics, withFirstScreen } from './first-screen.ts';
 import { dashboardOfJob, jobMetric, rate } from './job-queries.ts';
 import { annotation, quotient, row, stackedSeries, stat, table, timeSeries } from './panels.ts';
 
@@ -31,11 +30,6 @@ const generation = jobMetric('thaw_coordinator_generation');
 const errors = [...metricRules]
   .flatMap(([name, { better }]) => (better === 'less' && name !== 'loss' ? [name] : []))
   .join('|');
-
-/** The primary metric of each task. */
-const mainMetrics = [...new Set(taskNames.flatMap((task) => Object.keys(objectiveOf(task).metrics).slice(0, 1)))].join(
-  '|',
-);
 
 export const jobDashboard = withFirstScreen(
   dashboardOfJob('thaw-job', 'Thaw: job', 'Progress, training metrics and performance of one FineTuneJob.'),
@@ -304,4 +298,5 @@ export const jobDashboard = withFirstScreen(
       { '{{trainer}}': rate('thaw_trainer_feature_cache_misses_total') },
     ),
   )
+  .withPanel(featureExtraction)
   .build();

@@ -144,6 +144,31 @@ describe('the job dashboard', { skip: skipWithoutPrometheus() }, () => {
     });
   }
 
+  it('draws the training loss by stage, and the main metric of both validations', (context) => {
+    const metric = (set: string, name: string): string => coordinator('metric', `set="${set}", metric="${name}"`);
+    const input = {
+      [coordinator('stage_info', 'stage="lora"')]: '1x10',
+      [metric('train', 'loss')]: '2x10',
+      [metric('train', 'accuracy')]: '1x10',
+      [metric('validation', 'accuracy')]: '0.5x10',
+      [metric('subset', 'accuracy')]: '0.75x10',
+      [metric('subset', 'loss')]: '3x10',
+    };
+    const [loss = '', validation = ''] = firstScreen(job).flatMap(({ type, targets }) =>
+      type === 'timeseries' ? [targets?.[0]?.expr] : [],
+    );
+    return evaluate(context, input, [
+      [loss, [{ labels: '{stage="lora"}', value: 2 }]],
+      [
+        validation,
+        [
+          { labels: '{name="validation accuracy"}', value: 0.5 },
+          { labels: '{name="subset accuracy"}', value: 0.75 },
+        ],
+      ],
+    ]);
+  });
+
   it('hides the gains of an earlier job with the same name', (context) => {
     const input = { [gain(2, 'accepted')]: '0.25x2 stale', [coordinator('stages')]: '_x5 2x5' };
     return evaluate(context, input, [shows(['Gain by stage', 'None'])]);

@@ -132,14 +132,9 @@ describe('the first screens', { skip: skipWithoutPrometheus() }, () => {
     const stats = firstScreen(await readDashboard(dashboard)).filter(({ type }) => type === 'stat');
     const lines = stats.map(async (panel) => {
       const texts = (await dataOf(panel, job)).values.map(({ display }) => {
-        if (panel.options?.textMode === 'name') return display.title;
         return panel.options?.textMode === 'value_and_name' ? `${display.title} = ${textOf(display)}` : textOf(display);
       });
-      // A date depends on the locale and the time zone.
-      return `${panel.title}: ${texts
-        .sort()
-        .join('; ')
-        .replace(/.*202[45].*/, 'a date')}`;
+      return `${panel.title}: ${texts.sort().join('; ')}`;
     });
     return Promise.all(lines);
   }
