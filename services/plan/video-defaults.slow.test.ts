@@ -20,7 +20,9 @@ import { sampleWork } from './gpu-pass-time.ts';
 import { defaultHardware } from './gpu-step-time.ts';
 import { type PrepareOptions, prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
-import { featureLevelBytes } from './trainer-needs.ts';
+import { runEstimates } from './run-estimates.ts';
+import { withCandidate } from './stage-tensors.ts';
+import { featureLevelBytes, trainerNeeds } from './trainer-needs.ts';
 import { unfreezingCost } from './unfreezing-cost.ts';
 
 const folder = await temporaryFolder({ after });
@@ -44,6 +46,24 @@ function prepare(clips: number, set: string[] = [], options: Partial<PrepareOpti
     ...options,
   });
 }
+
+it('memory is planned for the largest candidate, and the estimates then follow the chosen one', async () => {
+  const prepared = await prepare(1000, ['trainers.gpus=1']);
+  const candidates = candidatesOf(prepared.job.model.search ?? assert.fail());
+  const before = runEstimates(prepared, { launched: false });
+  const chosen = candidates.map((head) => runEstimates(prepared, { launched: false }, head));
+  const gpuBytes = chosen.map(({ stageGpuBytes }) => Number(stageGpuBytes?.[1]));
+  const hostBytes = candidates.map((head) => trainerNeeds(withCandidate(prepared, head)).memoryBytes);
+  assert.deepEqual(
+    [before.stageGpuBytes?.[1], trainerNeeds(prepared).memoryBytes],
+    [Math.max(...gpuBytes), Math.max(...hostBytes)],
+  );
+  assert.ok(Number(gpuBytes[0]) < Math.max(...gpuBytes));
+  assert.deepEqual(chosen[0]?.engineTimes, before.engineTimes);
+  const shallow = chosen.at(-1);
+  assert.ok(Number(shallow?.engineTimes?.rowSeconds) < Number(before.engineTimes?.rowSeconds));
+  assert.ok(Number(shallow?.stageSeconds?.[1]?.[0]) < Number(before.stageSeconds?.[1]?.[0]));
+});
 
 function summaryOf({ job: { model, data, stages } }: PreparedJob) {
   const { resize, width } = model.preprocessing as ClipSettings;

@@ -223,6 +223,16 @@ export type LogEntry =
       /** Metrics on the previous task; absent without retention. */
       readonly retention?: Retention;
     }
+  /** A fixed subset of the validation set was evaluated within a long epoch. */
+  | {
+      readonly kind: 'subsetEvaluated';
+      readonly stage: number;
+      readonly epoch: number;
+      readonly step: number;
+      readonly validation: Metrics;
+      /** The previous stage's metrics on the subset. Absent in the event that measures them. */
+      readonly baseline?: Metrics;
+    }
   /** The training state at the end of an epoch was stored. */
   | {
       readonly kind: 'stateStored';
@@ -258,6 +268,8 @@ export type LogEntry =
     }
   /** The backbone's depth and the head's pooling were chosen. */
   | ({ readonly kind: 'headChosen' } & ChosenHead)
+  /** The chosen depth and pooling have changed the estimated time of unfreezing. */
+  | { readonly kind: 'jobReplanned'; readonly costNote: string }
   /** The blocks were ranked for unfreezing. */
   | {
       readonly kind: 'blocksRanked';
