@@ -1,5 +1,5 @@
-// The cases of the local-steps benchmark that compare the defaults for large datasets with 8 shards and no local steps
-// (`defaults: 3`). Each dataset is just above a threshold, where an epoch has the fewest steps.
+// The cases of the local-steps benchmark that compare the defaults for large datasets with a baseline that has no local
+// steps. Each dataset is just above a threshold, where an epoch has the fewest steps.
 
 import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import type { Report } from '@thaw/results/report.ts';
@@ -10,6 +10,8 @@ export interface LargeCase extends DatasetSource {
   readonly title: string;
   /** The job file without its data and seed. */
   readonly job: { readonly task: string; readonly model: Fields; readonly train?: Fields };
+  /** Set if the baseline has the same batch size. Otherwise it has the 8 shards of `defaults: 3`. */
+  readonly hasSameBatch?: true;
 }
 
 interface Outcome {
@@ -46,14 +48,14 @@ const texts = {
 };
 const lastBlocks = { schedule: { preset: 'last-blocks' } };
 /** The micro-batch of a large video job, which leads to that job's batch size, local steps and learning rate. */
-const videoStage = {
-  name: 'lora',
-  trainable: ['head/**', 'adapters'],
-  microBatch: 2,
-  epochs: 3,
-  curve: 'cosine',
-  warmup: 100,
-};
+function likeVideos(preset: string): LargeCase {
+  return {
+    ...emojis,
+    title: `TweetEval emoji, \`${preset}\` as for 250,000 videos`,
+    job: { ...texts, train: { microBatch: 2, schedule: { preset, epochs: 1 } } },
+    hasSameBatch: true,
+  };
+}
 
 export const largeCases: Readonly<Record<string, LargeCase>> = {
   'eurosat-head': { ...eurosat, title: 'EuroSAT, linear probe', job: images },
@@ -65,26 +67,24 @@ export const largeCases: Readonly<Record<string, LargeCase>> = {
     title: 'TweetEval emoji, `lp-lora`',
     job: { ...texts, train: { schedule: { preset: 'lp-lora' } } },
   },
-  'emojis-video-lora': {
-    ...emojis,
-    title: 'TweetEval emoji, LoRA as for 250,000 videos',
-    job: { ...texts, model: { ...texts.model, adapters: { rank: 16 } }, train: { schedule: { stages: [videoStage] } } },
-  },
+  'emojis-video-lora': likeVideos('lp-lora'),
+  'emojis-video-blocks': likeVideos('last-blocks'),
 };
 
 /** `run` trains a job on the case's dataset. */
 export async function compareDefaults(
-  { job, title }: LargeCase,
+  { job, title, hasSameBatch }: LargeCase,
   seeds: number,
   run: (job: Fields) => Promise<Report>,
 ): Promise<Omit<LargeDefaultsResult, 'dataset'>> {
-  const outcomes = async (defaults: number): Promise<Outcome[]> => {
+  const outcomes = async (defaults: number, fields: Fields = {}): Promise<Outcome[]> => {
     const all: Outcome[] = [];
     for (let seed = 1; seed <= seeds; seed++) {
-      const { shards, stages, test } = await run({ ...job, defaults, train: { ...job.train, seed } });
+      const { shards, stages, test } = await run({ ...job, defaults, train: { ...job.train, ...fields, seed } });
       all.push({ shards, epochs: stages.at(-1)?.epochs ?? 0, loss: test.loss, accuracy: test.accuracy });
     }
     return all;
   };
-  return { title, base: await outcomes(3), scaled: await outcomes(latestDefaults) };
+  const base = await (hasSameBatch ? outcomes(latestDefaults, { localSteps: 1 }) : outcomes(3));
+  return { title, base, scaled: await outcomes(latestDefaults) };
 }

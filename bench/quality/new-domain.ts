@@ -2,7 +2,9 @@
 
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import path from 'node:path';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { reportIn } from '../../test/support/determinism.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import type { Python } from '../../test/support/python.ts';
@@ -42,6 +44,13 @@ export async function newDomainAccuracy(name: string, { data, cwd, python, seed 
   const env = { THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) };
   const job = { task: 'videoClassification', model, data, train: { ...method.train, seed } };
   await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(job));
-  await runCommand(['run', 'job.yaml', '--trainers', '1', '--out', 'out', '--overwrite'], { cwd, env });
-  return testMetric(await reportIn(path.join(cwd, 'out')), 'accuracy');
+  const [trainers, out] = [
+    String(Math.min(8, availableParallelism())),
+    `out-${path.basename(path.dirname(data))}-${name}-${seed}`,
+  ];
+  // A run takes hours, so one that was stopped in the same --folder continues.
+  const isStopped = existsSync(path.join(cwd, out)) && !existsSync(resultFiles(path.join(cwd, out)).report);
+  const target = isStopped ? ['--resume', out] : ['--out', out, '--overwrite'];
+  await runCommand(['run', 'job.yaml', '--trainers', trainers, ...target], { cwd, env });
+  return testMetric(await reportIn(path.join(cwd, out)), 'accuracy');
 }

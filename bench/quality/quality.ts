@@ -2,7 +2,7 @@
 // takes hours, so each result is saved when it is measured, and results that are not measured again are kept.
 
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { guessJob } from '@thaw/datasets/guessing/guess-job.ts';
 import { allFolds } from '@thaw/job/fold.ts';
@@ -71,7 +71,7 @@ export async function benchQuality(options: BenchmarkOptions, print: Print): Pro
         const given = { dataset, folder, cwd: await mkdtemp(path.join(scratch, `${dataset.name}-`)) };
         const measured =
           method === 'thaw'
-            ? await runDefaults(given, passes)
+            ? await runDefaults(given, passes, path.join(scratch, `${dataset.name}.cache`))
             : await runRecipe(given, python, method === 'recipe' ? undefined : method);
         print(`${dataset.name}, ${method}: ${JSON.stringify(measured)}`);
         await saveResult<QualityResult>('quality', { dataset: dataset.name, method, ...measured }, [
@@ -112,19 +112,27 @@ function datasetNamed(wanted: string): Dataset | DatasetSource {
   );
 }
 
-/** Later seeds and folds reuse the first run's cached features. Folds are averaged by their number of test samples. */
-async function runDefaults({ dataset, folder, cwd }: Case, seeds: number): Promise<Measurement> {
-  const where = { cwd, env: { THAW_CACHE: await ownCache(path.join(cwd, 'cache')) } };
+/**
+ * Later seeds, folds and runs in the same `--folder` reuse the first run's cached features, and report its CPU time. Folds
+ * are averaged by their number of test samples.
+ */
+async function runDefaults({ dataset, folder, cwd }: Case, seeds: number, cache: string): Promise<Measurement> {
+  const time = `${cache}.seconds`;
+  if (!existsSync(time)) {
+    await rm(cache, { recursive: true, force: true });
+    await ownCache(cache);
+  }
+  const where = { cwd, env: { THAW_CACHE: cache } };
   const folds = dataset.folds ? allFolds(dataset.folds).map((fold) => [`data.split.fold=${fold}`]) : [[]];
   const runs: Scores[] = [];
-  const times: number[] = [];
   for (let seed = 1; seed <= seeds; seed++) {
     const tests: Report['test'][] = [];
     for (const fold of folds) {
       const set = [`train.seed=${seed}`, ...fold];
-      const out = path.join(cwd, `out-${times.length}`);
+      const out = path.join(cwd, `out-${seed}-${tests.length}`);
       const run = ['run', path.join(folder, dataset.data), '--trainers', '1', '--out', out];
-      times.push((await timedCommand([...run, ...set.flatMap((field) => ['--set', field])], where)).processorSeconds);
+      const { processorSeconds } = await timedCommand([...run, ...set.flatMap((field) => ['--set', field])], where);
+      if (!existsSync(time)) await writeFile(time, processorSeconds.toFixed(0));
       tests.push((JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report).test);
     }
     const total = tests.reduce((sum, { count }) => sum + count, 0);
@@ -133,7 +141,7 @@ async function runDefaults({ dataset, folder, cwd }: Case, seeds: number): Promi
     runs.push(Object.fromEntries(dataset.recipe.metrics.map((name) => [name, mean(name)])));
   }
   const { job } = parseJobFile(await readFile(path.join(cwd, 'data.yaml'), 'utf8'), 'data.yaml');
-  return { model: job.spec.model.source, runs, cpuSeconds: Math.round(times[0] ?? 0) };
+  return { model: job.spec.model.source, runs, cpuSeconds: Number(await readFile(time, 'utf8')) };
 }
 
 async function runRecipe(given: Case, python: Python, wanted?: string): Promise<Measurement> {
