@@ -24,6 +24,8 @@ const trainingPasses = 3;
 export function withStageBoundaries(job: ResolvedJob, graph: Graph, isRounded: boolean): ResolvedJob {
   // Mixing happens at the input, which is never cached, or at the boundary, which must then stay where it is.
   if (job.train.mixup || job.train.cutmix) return job;
+  // The stages of a resumed run keep their boundaries, even if their epochs were corrected.
+  if (job.stages.some(({ boundary }) => boundary)) return job;
   const { layers } = graph;
   const macs = layers.map((layer) => forwardMacs(graph, layer));
   const macsAfter = (depth: number): number => sumOf(macs.slice(depth + 1));
