@@ -13,6 +13,8 @@ export interface JobFacts extends Pick<RuleContext, 'trace'> {
   readonly labels: TrainingLabels;
   /** Name of the last layer before the model's classifier. */
   readonly defaultCut: string;
+  /** Whether `model.cut` gives features that the architecture's own head and feature reduction do not suit. */
+  readonly hasOwnCut?: boolean | undefined;
   /** Shape of the backbone's output, which is the new head's input. */
   readonly features: readonly number[];
   /** The architecture's default head at its default cut, if it has one. */

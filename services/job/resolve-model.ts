@@ -2,6 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { chosenRates } from '@thaw/graph/dropout.ts';
+import { poolingsFor } from '@thaw/graph/head-search/clip-pooling.ts';
 import type { Loss } from '@thaw/graph/output-spec.ts';
 import type { Objective } from '@thaw/tasks/objectives/objective.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
@@ -9,6 +10,8 @@ import type { JobFacts } from './job-facts.ts';
 import type { ParsedJob } from './parse.ts';
 import type { ResolvedModel } from './resolved-job.ts';
 import { headRules } from './rules/head-rules.ts';
+import { hasClips } from './rules/input-rules.ts';
+import { allowsLinearProbe } from './rules/linear-probe.ts';
 import { optionsOf } from './rules/option-rules.ts';
 import { applyRules } from './rules/rule.ts';
 import type { ScheduleFacts } from './rules/stage-draft.ts';
@@ -19,16 +22,36 @@ export function resolveModel(parsed: ParsedJob, facts: JobFacts & ScheduleFacts)
   const objective = objectiveOf(task);
   const mayUseViterbi = optionsOf(parsed.job.spec).hasNerConventions === true;
   const output = objective.output(facts.labels, resolveLoss(train, objective), { mayUseViterbi });
+  const { head } = applyRules(headRules, { head: [] }, { ...facts, output });
+  requirePooling(parsed, facts, head);
   return {
     source: model.source,
     ...(model.weights && { weights: model.weights.source ?? null }),
     preprocessing: facts.samples.settings,
     cut: model.cut ?? facts.defaultCut,
-    ...applyRules(headRules, { head: [] }, { ...facts, output }),
+    head,
     ...(facts.search && { search: facts.search }),
     ...(model.adapters && { adapters: resolveAdapters(model.adapters, facts) }),
     ...resolveDropout(parsed, facts),
   };
+}
+
+/** Throws JobInvalid if the head cannot use `model.pooling`. */
+function requirePooling(parsed: ParsedJob, facts: JobFacts, head: ResolvedModel['head']): void {
+  const { spec } = parsed.job;
+  const { pooling } = spec.model;
+  if (pooling === undefined) return;
+  const refusal = (reason: string) =>
+    new ThawError(
+      'JobInvalid',
+      `${parsed.where(['spec', 'model', 'pooling'])}: found ${pooling}, ${reason}; remove it`,
+    );
+  if (!hasClips(spec)) throw refusal(`but ${spec.task} does not pool clips`);
+  if (facts.hasPretrainedHead) throw refusal("but the job continues the model's own head");
+  if (!allowsLinearProbe(spec) || !head.some(({ kind }) => kind === 'clipPooling'))
+    throw refusal('which needs a preset that trains the head first, without model.head, SGD or older defaults');
+  if (!poolingsFor(facts.features).includes(pooling))
+    throw refusal(`which does not suit features of shape ${facts.features.join(' x ')}`);
 }
 
 /** Omits rates of 0, so that all jobs without dropout resolve the same. */

@@ -80,7 +80,7 @@ export function resolveJob(parsed: ParsedJob, facts: JobFacts, overrides: Overri
       // Included only if enabled, so that the digests of jobs without it stay stable.
       ...(spec.train.gradientPrecision === 'int16' && { gradientPrecision: 'int16' as const }),
       l2: spec.train.l2,
-      onNonFinite: spec.train.onNonFinite,
+      onNonFinite: spec.train.onNonFinite ?? 'fail',
     },
     stages: overrides.resumed ? correctedStages(stages, overrides.resumed) : stages,
     trainers: resolveTrainers(parsed, facts, overrides),

@@ -120,7 +120,7 @@ export interface ResolvedTrain {
   readonly gradientPrecision?: 'int16';
   /** L2 on kernels, λ/2·‖w‖² added to the loss; 0 = off. */
   readonly l2: number;
-  readonly onNonFinite: 'fail' | 'skipStep';
+  readonly onNonFinite: 'fail' | 'skipRare' | 'skipStep';
 }
 
 /** MixUp or CutMix settings. */

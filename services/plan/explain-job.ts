@@ -43,6 +43,7 @@ const sharedFields: Readonly<Record<string, string>> = {
   microBatch: 'train.microBatch',
   localSteps: 'train.localSteps',
   emaDecay: 'train.ema',
+  clipNorm: 'train.gradientClip',
   views: 'data.views',
 };
 

@@ -32,6 +32,8 @@ export interface Pretrained {
   readonly cut: string;
   /** The backbone, up to the cut. */
   readonly trunk: Graph;
+  /** Whether `model.cut` has only removed the last blocks of a video transformer. */
+  readonly isShortened: boolean;
   /** The preprocessing and augmentation settings for this model. */
   readonly samples: ResolvedSamples;
 }
@@ -81,12 +83,12 @@ export async function openPretrained(
       : await withJobLocation(parsed, () => inWindows(inflated, { cut: requestedCut, windows }), locateModelField);
   const cut = windows === undefined ? requestedCut : source.defaultCut;
   const backbone = replaceHead(source.graph, { cut, head: [], inputShape: inputShapeOf(source.graph) });
-  return { source, cut, trunk: backbone, samples };
+  return { source, cut, trunk: backbone, samples, isShortened: shortened !== null };
 }
 
 async function withFrames(
   spec: JobSpec,
-  { preprocessing = {}, largeDatasetSize }: ModelSource,
+  { preprocessing = {}, largeDatasetSize, keepsCrop }: ModelSource,
   { countTrainSamples, trace }: PretrainedOptions,
 ): Promise<JobSpec> {
   const trainClips = (largeDatasetSize && (await countTrainSamples?.())) || 0;
@@ -95,6 +97,7 @@ async function withFrames(
     trace,
     isTrained: 'frames' in preprocessing,
     largeDatasetSize,
+    keepsCrop,
     trainClips,
   });
 }

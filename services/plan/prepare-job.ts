@@ -32,6 +32,7 @@ import { type Overrides, resolveJob } from '@thaw/job/resolve.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { denseRules } from '@thaw/job/rules/dense-rules.ts';
 import { gridRules } from '@thaw/job/rules/input-rules.ts';
+import { optionsOf } from '@thaw/job/rules/option-rules.ts';
 import { type Recipe, recipeRules } from '@thaw/job/rules/recipe-rules.ts';
 import type { RuleEffect } from '@thaw/job/rules/rule.ts';
 import { applyRules } from '@thaw/job/rules/rule.ts';
@@ -184,13 +185,14 @@ function requireOneSplit({ data: { split } }: JobSpec, { dividedBy }: IndexedDat
 
 /** Collects the defaults that come from the model and the dataset. */
 function factsOf(
-  { model, task }: JobSpec,
-  { source, trunk }: Pretrained,
+  { model, task, defaults }: JobSpec,
+  { source, trunk, isShortened }: Pretrained,
   { data: { manifest, format }, samples }: ChunkedData,
 ): Omit<JobFacts, 'hasTensorflow'> {
   return {
     labels: { names: manifest.classes, values: manifest.sets.train.labels, skeleton: manifest.skeleton },
     defaultCut: source.defaultCut,
+    hasOwnCut: model.cut !== undefined && !(isShortened && optionsOf({ task, defaults }).keepsHeadAtDepth),
     features: outputShapeOf(trunk),
     usualFeatures: source.usualFeatures,
     usualHead: source.usualHead,

@@ -21,6 +21,7 @@ import { defaultHardware } from './gpu-step-time.ts';
 import { type PrepareOptions, prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { runEstimates } from './run-estimates.ts';
+import { withStageBoundaries } from './stage-boundaries.ts';
 import { withCandidate } from './stage-tensors.ts';
 import { featureLevelBytes, trainerNeeds } from './trainer-needs.ts';
 import { unfreezingCost } from './unfreezing-cost.ts';
@@ -140,6 +141,36 @@ for (const name of clipModelNames) {
   });
 }
 
+it('only a large job that unfreezes needs a large lead to drop blocks', async () => {
+  const leadOf = async (clips: number, ...set: string[]) => (await prepare(clips, set)).job.model.search?.depthLeadMin;
+  const others = [await leadOf(1000), await leadOf(20_000, 'train.schedule.preset=linear-probe')];
+  assert.deepEqual([await leadOf(20_000), ...others], [0.1, undefined, undefined]);
+});
+
+it('a pinned depth and pooling give the model and the stages of a search that chooses them', async () => {
+  const [cut, pooling] = ['model.cut=block_0_add2', 'model.pooling=motion'];
+  const searched = chosenModel(await prepare(20_000), { cut: 'block_0_add2', pooling: 'motion' });
+  const { job, graph } = await prepare(20_000, [cut, pooling]);
+  assert.deepEqual([graph, job.stages, job.model.search], [searched.graph, searched.job.stages, undefined]);
+  const searchWith = async (field: string) => (await prepare(999, [field])).job.model.search;
+  assert.deepEqual((await searchWith(cut))?.cuts, ['block_0_add2']);
+  assert.deepEqual((await searchWith(pooling))?.poolings, ['motion']);
+});
+
+for (const field of [
+  'model.head=[{flatten: {}}]',
+  'train.schedule.preset=full',
+  'defaults=4',
+  'model.input.frames=2',
+]) {
+  it(`model.pooling is refused with ${field}`, async () => {
+    await assert.rejects(prepare(31, ['model.pooling=motion', field]), {
+      code: 'JobInvalid',
+      message: /model\.pooling/,
+    });
+  });
+}
+
 for (const gpus of [0, 1]) {
   it(`the estimated time of unfreezing on ${gpus ? 'GPUs' : 'CPUs'} is proportional to the epochs`, async () => {
     const secondsOf = async (field: string) =>
@@ -175,6 +206,27 @@ for (const [set, expected] of [
     assert.equal(featureLevelBytes(prepared).length, 2);
   });
 }
+
+it('corrected epochs do not move the boundary of a stored stage', async () => {
+  const withEpochs = (epochs: number) => prepare(31, [stagesOf(['backbone/block_1_mlp2', epochs], ['**', 1])]);
+  const [{ job, graph }, longer] = [await withEpochs(1), await withEpochs(9)];
+  assert.notDeepEqual(longer.job.stages[0]?.boundary, job.stages[0]?.boundary);
+  const stages = job.stages.map((stage) => ({ ...stage, length: { kind: 'epochs', epochs: 9 } as const }));
+  assert.deepEqual(withStageBoundaries({ ...job, stages }, graph, true).stages, stages);
+});
+
+it('the LoRA stage is regularized more strongly on few clips, and guarded on all', async () => {
+  const recipeOf = async (clips: number, ...set: string[]) => {
+    const { data, train, stages } = (await prepare(clips, set)).job;
+    const [{ area }, { labelSmoothing }] = [Object(data.augment[1]), Object(train.loss)];
+    return [area[0], stages[1]?.learningRate, labelSmoothing, stages[1]?.clipNorm, train.onNonFinite];
+  };
+  assert.deepEqual(await recipeOf(1000), [0.5, 5e-4, 0.1, 1, 'skipRare']);
+  assert.deepEqual(await recipeOf(20_000), [0.7, 1e-3, 0.1, 1, 'skipRare']);
+  assert.deepEqual(await recipeOf(1000, 'defaults=5'), [0.7, 1e-3, 0, undefined, 'fail']);
+  const own = ['train.optimizer.adam.learningRate=0.002', 'train.loss={crossEntropy: {}}', 'train.onNonFinite=fail'];
+  assert.deepEqual(await recipeOf(1000, ...own), [0.5, 2e-3, 0, 1, 'fail']);
+});
 
 it('a stage that would not fit in 24 GB gets activation checkpoints, whatever its trainers', async () => {
   const checkpointsWith = async (microBatch: number, ...set: string[]) =>

@@ -13,6 +13,6 @@ export function chosenHeadText(head: ChosenHead): string {
   const comparison =
     chosen === usual
       ? 'and no other candidate is clearly better'
-      : `against ${shareText(usual?.score ?? 0)} for mean pooling on the whole backbone`;
+      : `against ${shareText(usual?.score ?? 0)} for ${usual?.pooling} pooling on the whole backbone`;
   return `${pooling} pooling on ${depth}; ${result}, ${comparison}`;
 }

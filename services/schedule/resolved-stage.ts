@@ -43,6 +43,8 @@ export interface ResolvedStage {
   readonly skipsAdapters?: true;
   /** Factor on the learning rate of the head. Absent for 1. */
   readonly headRateFactor?: number;
+  /** The gradient's maximum norm, unless the job sets `train.gradientClip`. */
+  readonly clipNorm?: number;
   /** Absent if the cache boundary is just before the first trained layer, in float32. */
   readonly boundary?: StageBoundary;
   /** The layers whose outputs a GPU keeps as activation checkpoints. It recomputes the layers before the last of them. */

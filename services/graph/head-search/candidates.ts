@@ -9,6 +9,10 @@ export interface HeadSearch {
   /** Values for `model.cut`: the job's own, then earlier layers from deep to shallow. */
   readonly cuts: readonly string[];
   readonly poolings: readonly ClipPooling[];
+  /** The L2 penalty of the probes, if it is not their default. */
+  readonly penalty?: number;
+  /** If set, the search keeps the deepest cut whose best score is within this much of the best of all. */
+  readonly depthLeadMin?: number;
 }
 
 export interface HeadCandidate {

@@ -38,20 +38,21 @@ export const headRules: readonly Rule<Head, HeadFacts>[] = [
   {
     name: 'searched-head',
     since: 5,
-    when: '`head-search` applies',
+    when: '`head-search` applies, or the job sets `model.pooling`',
     sets: "the chosen pooling and a linear probe; from 2,000 training clips on, also V-JEPA 2's attentive pooling",
     why: 'Attention needs more data than a probe.',
     apply: (draft, facts) =>
-      facts.search ? { head: [...searchedLayers(facts), ...probeLayers(facts.output)] } : draft,
+      facts.search || facts.spec.model.pooling
+        ? { head: [...searchedLayers(facts), ...probeLayers(facts.output)] }
+        : draft,
   },
 ];
 
-/** The architecture's head and feature reduction suit only its default cut. */
 function hiddenLayers(
-  { spec: { model, task }, usualFeatures, features }: HeadFacts,
+  { spec: { model, task }, usualFeatures, features, hasOwnCut }: HeadFacts,
   usualHead?: readonly HeadChoice[],
 ): HeadLayer[] {
-  const usual = model.cut === undefined ? { head: usualHead, features: usualFeatures } : {};
+  const usual = hasOwnCut ? {} : { head: usualHead, features: usualFeatures };
   const layers = model.head ?? usual.head ?? objectiveOf(task).grid?.head(false) ?? defaultHead(features);
   return [...featureReductionLayers(model.features ?? usual.features), ...layers.map(headLayer)];
 }
@@ -63,7 +64,7 @@ function searchedLayers({ spec, stepsPerEpoch, probeWidth, ...facts }: HeadFacts
   const probeScale = Number((probeLearningRate(facts.features.at(-1) ?? 1, stepsPerEpoch) / usualRate).toPrecision(2));
   return [
     { kind: 'storedFeatures', ...(spec.model.features ?? usualFeatures) },
-    { kind: 'clipPooling', pooling: 'mean', ...(heads && { attention: { heads, probeScale } }) },
+    { kind: 'clipPooling', pooling: spec.model.pooling ?? 'mean', ...(heads && { attention: { heads, probeScale } }) },
   ];
 }
 

@@ -39,11 +39,20 @@ interface FrameFacts extends RuleContext {
   /** A model that Thaw has trained keeps its own input. */
   readonly isTrained: boolean;
   readonly largeDatasetSize: number | undefined;
+  readonly keepsCrop: true | undefined;
   readonly trainClips: number;
 }
 
 /** Only for tasks on clips, like the sampling rules. */
 export const frameRules: readonly Rule<JobSpec, FrameFacts>[] = [
+  {
+    name: 'undistorted-frames',
+    since: 6,
+    when: 'the model is X-CLIP',
+    sets: '`resize: crop`',
+    why: 'It is less accurate on squashed frames.',
+    apply: (spec, { isTrained, keepsCrop }) => (keepsCrop && !isTrained ? withInput(spec, { resize: 'crop' }) : spec),
+  },
   {
     name: 'whole-frames',
     since: 5,

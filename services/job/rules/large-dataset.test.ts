@@ -31,8 +31,8 @@ const adapters = 'model.adapters.rank=8';
 for (const [samples, shards, head, block] of [
   [19_999, 8, [8, 1e-4, undefined], [8, 1e-5, undefined]],
   [20_000, 16, [16, 2e-4, undefined], [8, 1.4e-5, 8]],
-  [200_000, 32, [32, 4e-4, undefined], [8, 2e-5, 64]],
-  [2_000_000, 64, [32, 5.7e-4, undefined], [8, 2e-5, 64]],
+  [200_000, 32, [32, 4e-4, undefined], [8, 2e-5, 32]],
+  [2_000_000, 64, [32, 5.7e-4, undefined], [8, 2e-5, 32]],
 ] as const) {
   test(`a dataset of ${samples} samples defaults to ${shards} shards, with training defaults scaled to its size`, () => {
     const { data, stages } = resolved(samples, [lastBlocks]);
@@ -96,13 +96,13 @@ const written = (fields: string) =>
   `train.schedule.stages=[{name: head, trainable: [head/**], epochs: 1${fields}}, {name: all, trainable: ["**"], epochs: 2${fields}}]`;
 
 for (const [setting, head, unfrozen] of [
-  [[written('')], [32, 4e-4, 0, undefined], [8, 2e-4, 0, 64]],
-  [[written(', learningRate: 0.00123, warmup: 900')], [32, 0.00123, 900, undefined], [8, 0.00123, 900, 64]],
+  [[written('')], [32, 4e-4, 0, undefined], [8, 2e-4, 0, 32]],
+  [[written(', learningRate: 0.00123, warmup: 900')], [32, 0.00123, 900, undefined], [8, 0.00123, 900, 32]],
   [[written(', microBatch: 4, localSteps: 2')], [4, 2e-4, 0, 2], [4, 2e-4, 0, 2]],
   [
     [lastBlocks, 'train.optimizer.adamw.learningRate=0.001'],
     [32, 1e-3, 0, undefined],
-    [8, 1e-4, 0, 64],
+    [8, 1e-4, 0, 32],
   ],
 ] as const) {
   test(`a large dataset keeps the defaults that the job does not set: ${setting.at(-1)}`, () => {
@@ -121,4 +121,10 @@ test('train.microBatch sets every stage, and keeps the shards from defaults 6 on
     const { data, stages } = resolved(200_000, [lastBlocks, 'train.microBatch=4', `defaults=${defaults}`]);
     assert.deepEqual([data.shards, ...stages.map(({ microBatch }) => microBatch)], [shards, 4, 4, 4]);
   }
+});
+
+test('rounds are shorter with smaller micro-batches from defaults 6 on', () => {
+  const roundsOf = (size: number) => resolved(200_000, [lastBlocks, `train.microBatch=${size}`]).stages[1]?.localSteps;
+  assert.deepEqual([1, 2, 3, 8].map(roundsOf), [4, 8, 8, 32]);
+  assert.equal(resolved(200_000, [lastBlocks, 'defaults=5']).stages[1]?.localSteps, 64);
 });

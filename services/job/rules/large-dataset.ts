@@ -18,6 +18,7 @@ const headMicroBatchMax = 32;
 const rateFactorMax = { backbone: 2, adapters: 1 };
 const epochRoundsMin = 12;
 const adapterLocalStepsMax = 4;
+const localStepsPerSample = 4;
 
 const shortRounds: StageRule = {
   name: 'adapter-rounds',
@@ -61,6 +62,17 @@ export const largeDatasetRules: readonly StageRule[] = [
     sets: `up to ${advisedLocalStepsMax} local steps, with at least ${epochRoundsMin} rounds per epoch`,
     why: 'The all-reduce would take most of a step.',
     apply: eachStage((stage, facts, index) => rounds(stage, facts, index, advisedLocalStepsMax)),
+  },
+  {
+    name: 'small-batch-rounds',
+    since: 6,
+    when: '`local-steps` applies',
+    sets: `at most ${localStepsPerSample} local steps for each sample of a micro-batch`,
+    why: 'Shards with small micro-batches drift apart sooner.',
+    apply: eachStage((stage, facts, index) => {
+      const longest = localStepsPerSample * 2 ** Math.floor(Math.log2(stage.microBatch));
+      return rounds(stage, facts, index, Math.min(advisedLocalStepsMax, longest));
+    }),
   },
   shortRounds,
   {

@@ -35,6 +35,7 @@ export interface ProbeFacts {
   readonly trainSamples: number;
   /** The architecture's own head, if it has more layers than the output. */
   readonly usualHead?: readonly HeadChoice[] | undefined;
+  readonly hasOwnCut?: boolean | undefined;
   readonly hasPretrainedHead?: boolean | undefined;
 }
 
@@ -42,11 +43,11 @@ export interface ProbeFacts {
 const largerHeadSamplesMin = 2000;
 
 export function isLinearProbe(spec: JobSpec, facts: ProbeFacts): boolean {
-  const { features, trainSamples, usualHead = [], hasPretrainedHead } = facts;
+  const { features, trainSamples, usualHead = [], hasPretrainedHead, hasOwnCut } = facts;
   if (!allowsLinearProbe(spec) || hasPretrainedHead || (features.at(-1) ?? 0) > standardizedFeaturesMax) return false;
   // The runs of a recurring job are compared with each other, so its head must not change as the dataset grows.
   const isSmall = spec.repeat !== undefined || trainSamples < largerHeadSamplesMin;
-  return isSmall || spec.model.cut !== undefined || usualHead.length === 0;
+  return isSmall || hasOwnCut || usualHead.length === 0;
 }
 
 /** The initial weights are not exactly zero, so that the determinism check sees gradients in the backbone. */

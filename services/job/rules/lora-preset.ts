@@ -6,6 +6,7 @@ import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { baseShards } from '../schema/data.ts';
 import type { JobSpec } from '../schema/job.ts';
 import { fineTuningBatch } from './fine-tuning-stage.ts';
+import { hasClips } from './input-rules.ts';
 import type { StageRule } from './stage-draft.ts';
 import { cosinePatience, defaultMicroBatch, eachStage, halfEpochWarmup, stopOn } from './stage-draft.ts';
 
@@ -44,6 +45,30 @@ export const loraStage: StageRule = {
       ...(data.views === undefined && Boolean(samples?.augment.length) && { views: 'fresh' }),
     };
   }),
+};
+
+/** Below this number of training clips, the LoRA stage is limited by overfitting rather than by the model's capacity. */
+export const manyClipsMin = 10_000;
+
+export const fewClipsRate: StageRule = {
+  name: 'few-clips-rate',
+  since: 6,
+  when: 'a video job with `lp-lora` has fewer than 10,000 training clips',
+  sets: 'half the learning rates in the LoRA stage',
+  why: 'Higher rates overfit so few clips.',
+  apply: eachStage(({ learningRate }, { spec, preset, trainSamples }, index) => {
+    const isOpen = preset === 'lp-lora' && index > 0 && hasClips(spec) && !spec.train.optimizer;
+    return isOpen && trainSamples < manyClipsMin ? { learningRate: learningRate / 2 } : null;
+  }),
+};
+
+export const loraClipping: StageRule = {
+  name: 'lora-clipping',
+  since: 6,
+  when: 'the preset is `lp-lora`',
+  sets: 'gradient clipping at norm 1 in the LoRA stage',
+  why: "An outlier batch would distort Adam's moments.",
+  apply: eachStage((_, { preset }, index) => (preset === 'lp-lora' && index > 0 ? { clipNorm: 1 } : null)),
 };
 
 export const loraHeadRate: StageRule = {

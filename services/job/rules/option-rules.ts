@@ -14,6 +14,7 @@ export interface JobOptions {
   readonly hasNerConventions?: true;
   readonly mayProbe?: true;
   readonly choosesModel?: true;
+  readonly keepsHeadAtDepth?: true;
 }
 
 type Spec = Pick<JobSpec, 'task' | 'defaults'>;
@@ -71,6 +72,14 @@ export const optionRules: readonly Rule<JobOptions, { readonly spec: Spec }>[] =
     why: 'The search must score on unseen groups.',
     apply: (options, { spec }) =>
       spec.task === 'videoClassification' ? { ...options, hasSearchFolds: true } : options,
+  },
+  {
+    name: 'pinned-depth',
+    since: 6,
+    when: '`model.cut` ends a video transformer between two blocks',
+    sets: 'the same head as at the full depth',
+    why: 'The features have the same shape and normalization.',
+    apply: (options) => ({ ...options, keepsHeadAtDepth: true }),
   },
   {
     name: 'length-buckets',

@@ -17,7 +17,7 @@ import type { JobSpec } from '../schema/job.ts';
 import { presetOf } from '../schema/train.ts';
 import { hasClips } from './input-rules.ts';
 import { allowsLinearProbe } from './linear-probe.ts';
-import { hasLoraPreset } from './lora-preset.ts';
+import { hasLoraPreset, manyClipsMin } from './lora-preset.ts';
 import type { Rule, RuleContext } from './rule.ts';
 
 /** The job file, and the choices that it has no fields for. */
@@ -71,6 +71,20 @@ export const recipeRules: readonly Rule<Recipe, RecipeFacts>[] = [
         : recipe,
   },
   {
+    name: 'few-clips-crops',
+    since: 6,
+    when: '`video-augmentation` applies to fewer than 10,000 training clips',
+    sets: "crops from 50% instead of 70% of a frame's area",
+    why: 'Adapters otherwise overfit so few clips.',
+    apply(recipe, { labels }) {
+      if (recipe.augment !== defaultAugmentation || labels.values.length >= manyClipsMin) return recipe;
+      const augment = defaultAugmentation.map(
+        (one): ClipAugmentation => (one.kind === 'crop' ? { ...one, area: [0.5, 1] } : one),
+      );
+      return { ...recipe, augment };
+    },
+  },
+  {
     name: 'relative-crops',
     since: 5,
     when: 'a video job reads whole frames',
@@ -82,6 +96,17 @@ export const recipeRules: readonly Rule<Recipe, RecipeFacts>[] = [
         ...recipe,
         augment: recipe.augment.map((one) => (one.kind === 'crop' ? { ...one, isRelative: true } : one)),
       };
+    },
+  },
+  {
+    name: 'video-smoothing',
+    since: 6,
+    when: 'video classification trains its default head first',
+    sets: 'label smoothing of 0.1',
+    why: 'The head otherwise overfits the scenes of its training set.',
+    apply(recipe) {
+      if (recipe.task !== 'videoClassification' || !allowsLinearProbe(recipe)) return recipe;
+      return { ...recipe, train: { loss: { crossEntropy: { labelSmoothing: 0.1 } }, ...recipe.train } };
     },
   },
   {
@@ -99,8 +124,28 @@ export const recipeRules: readonly Rule<Recipe, RecipeFacts>[] = [
       if (!isOpen || labels.values.length < 32) return recipe;
       const namesLayers = model.cut !== undefined || model.adapters?.layers;
       const cuts = [model.cut ?? defaultCut, ...(namesLayers ? [] : shallowerCuts(trunk))];
-      const poolings = poolingsFor(features);
+      const poolings = poolingsFor(features).filter((pooling) => pooling === (model.pooling ?? pooling));
       return cuts.length * poolings.length > 1 ? { ...recipe, search: { cuts, poolings } } : recipe;
+    },
+  },
+  {
+    name: 'search-penalty',
+    since: 6,
+    when: '`head-search` applies to 600 training clips or more',
+    sets: 'an L2 penalty of 1 instead of 0.3 for its probes',
+    why: 'The probes then rank the depths as trained heads do.',
+    apply: (recipe, { labels }) =>
+      recipe.search && labels.values.length >= 600 ? { ...recipe, search: { ...recipe.search, penalty: 1 } } : recipe,
+  },
+  {
+    name: 'safe-depth',
+    since: 6,
+    when: '`head-search` applies to `lp-lora` with 10,000 training clips or more',
+    sets: "the deepest cut that is within 10 points of the best probe's score",
+    why: 'A probe on 2,000 clips underrates blocks that far more clips can adapt.',
+    apply(recipe, { labels }) {
+      if (!recipe.search || !hasLoraPreset(recipe) || labels.values.length < manyClipsMin) return recipe;
+      return { ...recipe, search: { ...recipe.search, depthLeadMin: 0.1 } };
     },
   },
   {
@@ -113,6 +158,15 @@ export const recipeRules: readonly Rule<Recipe, RecipeFacts>[] = [
       const adapters = { rank: defaultRank, layers: defaultLayers(trunk), ...recipe.model.adapters };
       return { ...recipe, model: { ...recipe.model, adapters } };
     },
+  },
+  {
+    name: 'lora-skips',
+    since: 6,
+    when: 'the preset is `lp-lora`',
+    sets: '`onNonFinite: skipRare`',
+    why: 'One bad batch must not end a long stage.',
+    apply: (recipe) =>
+      hasLoraPreset(recipe) ? { ...recipe, train: { onNonFinite: 'skipRare', ...recipe.train } } : recipe,
   },
 ];
 

@@ -8,7 +8,7 @@ import { defaultEpochs, defaultPreset } from '../schema/train.ts';
 import { fineTuningStage, nerStage } from './fine-tuning-stage.ts';
 import { largeDatasetRules } from './large-dataset.ts';
 import { probeLearningRate, trainsHeadFirst } from './linear-probe.ts';
-import { loraHeadRate, loraStage } from './lora-preset.ts';
+import { fewClipsRate, loraClipping, loraHeadRate, loraStage } from './lora-preset.ts';
 import { presetStages } from './presets.ts';
 import type { ScheduleFacts, StageRule } from './stage-draft.ts';
 import { eachStage, halfEpochWarmup, resolveStage, stopOn } from './stage-draft.ts';
@@ -104,8 +104,10 @@ export const stageRules: readonly StageRule[] = [
   gentleUnfreezing,
   fineTuningStage,
   loraStage,
+  loraClipping,
   ...largeDatasetRules,
   loraHeadRate,
+  fewClipsRate,
   subsetValidation,
 ];
 

@@ -3,6 +3,7 @@
 import { count, emptyObject, oneOf, positive, source } from '@thaw/common/schema/fields.ts';
 import { headLayerSchema } from '@thaw/common/schema/head-layer.ts';
 import { builtinNames } from '@thaw/graph/builtin-models.ts';
+import { clipPoolings } from '@thaw/graph/head-search/clip-pooling.ts';
 import { modalities } from '@thaw/tasks/tasks.ts';
 import { z } from 'zod';
 
@@ -101,6 +102,13 @@ export const modelSchema = z
           'classifier or, for dense prediction tasks such as detection and segmentation, the last one with stride 16. ' +
           "A video transformer's depth is chosen from the data (docs/models.md).",
       ),
+    pooling: z
+      .enum(clipPoolings)
+      .optional()
+      .describe(
+        "How the default head of a video classifier pools a clip's features: over space and time (mean), for each " +
+          'time step (ordered), or as differences between time steps (motion). Default: chosen from the data.',
+      ),
     features: featuresSchema.optional(),
     head: z
       .array(headLayerSchema)
@@ -109,8 +117,7 @@ export const modelSchema = z
       .describe(
         'Layers of the new head, excluding the output layer, which is derived from the task and dataset. Default: ' +
           'a feature pyramid for semantic segmentation (docs/models.md); convolutions for other dense prediction ' +
-          'tasks; otherwise globalAveragePooling if the backbone outputs feature maps, or no layers. ' +
-          'The pooling of a video classifier is chosen from the data.',
+          'tasks; otherwise globalAveragePooling if the backbone outputs feature maps, or no layers.',
       ),
     adapters: adaptersSchema.optional(),
     dropout: dropoutSchema.optional(),

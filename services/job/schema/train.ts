@@ -150,7 +150,7 @@ export const trainSchema = z
     gradientClip: z
       .strictObject({ norm: positive('Maximum global gradient norm.') })
       .optional()
-      .describe('Gradient clipping by global norm.'),
+      .describe('Gradient clipping by global norm. Default: 1 in the LoRA stage of lp-lora, otherwise none.'),
     gradientPrecision: z
       .enum(['int32', 'int16'])
       .default('int32')
@@ -160,9 +160,12 @@ export const trainSchema = z
       ),
     l2: notNegative('L2 regularization of kernels: the λ in λ/2·‖w‖², equivalent to l2(λ/2) in Keras.').default(0),
     onNonFinite: z
-      .enum(['fail', 'skipStep'])
-      .default('fail')
-      .describe('Whether a NaN or infinite gradient fails the job or skips the step.'),
+      .enum(['fail', 'skipRare', 'skipStep'])
+      .optional()
+      .describe(
+        "Whether a NaN or infinite gradient fails the job or skips the step. skipRare skips up to 1% of an epoch's " +
+          'steps, and at least one, before it fails. Default: skipRare with lp-lora, otherwise fail.',
+      ),
     classWeights: classWeightsSchema.optional(),
     mixup: mixing(
       0.2,

@@ -48,6 +48,8 @@ export interface ModelSource {
   readonly usualRate?: number;
   /** Default frame size for a large dataset, if the usual one is chosen for CPUs. */
   readonly largeDatasetSize?: number;
+  /** Set if the model is more accurate on center crops than on squashed frames. */
+  readonly keepsCrop?: true;
   /** The pretrained per-token head, if the model was trained for NER or question answering. */
   readonly ownHead?: PretrainedHead;
   /** Class names of a pretrained detector with object queries. Absent if the job does not keep its heads. */

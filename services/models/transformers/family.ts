@@ -93,7 +93,7 @@ export interface ClipFamily extends FamilyOf<ClipFacts> {
   /** Defaults for settings that the job omits. */
   readonly usual?: Pick<
     ModelSource,
-    'preprocessing' | 'usualRate' | 'usualFeatures' | 'usualHead' | 'largeDatasetSize'
+    'preprocessing' | 'usualRate' | 'usualFeatures' | 'usualHead' | 'largeDatasetSize' | 'keepsCrop'
   >;
   /** Adds the layers after the input, unless they are standard blocks that attend over all patches. */
   readonly encode?: (add: Add, clip: string, facts: ClipFacts, patches: PatchGrid) => ClipEncoding;

@@ -13,13 +13,14 @@ export interface HeadSample {
 
 /** L2 penalties, for features scaled to a mean squared norm of 1 per sample. */
 const penalties = [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30] as const;
-const firstPenalty = penalties.indexOf(0.3);
+export const defaultPenalty = 0.3;
+const firstPenalty = penalties.indexOf(defaultPenalty);
 
 export interface ProbeOptions {
   /** Awaited between chunks of work; may throw to abort. */
   readonly pause: () => Promise<void>;
   /** Set to skip the search for the penalty, which takes at least three times as many solves. */
-  readonly hasFixedPenalty?: true;
+  readonly penalty?: number;
 }
 
 /**
@@ -28,14 +29,15 @@ export interface ProbeOptions {
  */
 export async function outOfFoldPredictions(
   samples: readonly HeadSample[],
-  { pause, hasFixedPenalty }: ProbeOptions,
+  { pause, penalty }: ProbeOptions,
 ): Promise<Matrix> {
   const folds = await foldProblems(samples, pause);
   const predictionsAt = async (penaltyIndex: number) => {
+    const l2 = penalty ?? (penalties[penaltyIndex] as number);
     const predictions = new Array<Float64Array>(samples.length);
     for (const { system, right, heldOutRows, indices, means } of folds) {
       await pause();
-      const found = matmulTransposed(heldOutRows, choleskySolve(system, penalties[penaltyIndex] as number, right));
+      const found = matmulTransposed(heldOutRows, choleskySolve(system, l2, right));
       for (const [i, row] of found.entries()) {
         predictions[indices[i] as number] = row.map((value, target) => value + (means[target] as number));
       }
@@ -43,7 +45,7 @@ export async function outOfFoldPredictions(
     return { step: penaltyIndex, predictions, error: squaredError(predictions, samples) };
   };
   let best = await predictionsAt(firstPenalty);
-  for (const direction of hasFixedPenalty ? [] : [1, -1]) {
+  for (const direction of penalty === undefined ? [1, -1] : []) {
     while (best.step + direction in penalties) {
       const next = await predictionsAt(best.step + direction);
       if (!(next.error < best.error)) break;

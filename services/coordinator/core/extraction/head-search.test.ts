@@ -27,6 +27,15 @@ for (const [title, scores, samples, expected] of [
   });
 }
 
+it('a large job drops blocks only for a large lead, and chooses the pooling at the depth that it keeps', () => {
+  const chosen = (scores: number[]) => {
+    const { cut, pooling } = chooseHead({ ...search, depthLeadMin: 0.1 }, scored(scores, 2000));
+    return `${cut} ${pooling}`;
+  };
+  assert.equal(chosen([0.5, 0.55, 0.63, 0.6]), 'deep ordered');
+  assert.equal(chosen([0.27, 0.43, 0.37, 0.63]), 'shallow ordered');
+});
+
 it('the pass over all samples starts when every depth is scored, and names the chosen head', () => {
   const play = new JobDriver(aPlan({ chunks: 8, replicas: 1, headSearch: search })).gather(1);
   const report = (finished: number[], scores: ReturnType<typeof scored> = []) => {

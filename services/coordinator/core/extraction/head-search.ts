@@ -54,11 +54,22 @@ export function chooseHead(search: HeadSearch, scores: readonly HeadScore__Outpu
     score: scores.find((one) => isSameCandidate(one, candidate))?.score ?? 0,
   }));
   const samples = Math.max(0, ...scores.map((one) => one.samples));
-  const best = Math.max(...candidates.map(({ score }) => score));
+  const eligible = withSafeDepth(candidates, search);
+  const best = bestScore(eligible);
   // One more success and one more failure keep the error of a perfect score above zero.
   const smoothed = (best * samples + 1) / (samples + 2);
   const standardError = Math.sqrt((smoothed * (1 - smoothed)) / samples);
   const isClose = ({ score }: HeadScore, index: number) => score >= best - (index === 0 ? 2 : 1) * standardError;
-  const { cut, pooling } = candidates.find(isClose) as HeadScore;
+  const { cut, pooling } = eligible.find(isClose) as HeadScore;
   return { cut, pooling, samples, candidates };
+}
+
+function withSafeDepth(candidates: readonly HeadScore[], { depthLeadMin }: HeadSearch): readonly HeadScore[] {
+  if (depthLeadMin === undefined) return candidates;
+  const deepest = candidates.find(({ score }) => score >= bestScore(candidates) - depthLeadMin);
+  return candidates.filter(({ cut }) => cut === deepest?.cut);
+}
+
+function bestScore(candidates: readonly HeadScore[]): number {
+  return Math.max(...candidates.map(({ score }) => score));
 }

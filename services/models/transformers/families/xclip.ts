@@ -54,7 +54,7 @@ export const xclip: ClipFamily = {
     classifier: {},
   },
   // It was trained on frames that are spread over whole videos.
-  usual: { preprocessing: { sampling: 'uniform' }, usualFeatures: { precision: 'float16' } },
+  usual: { preprocessing: { sampling: 'uniform' }, usualFeatures: { precision: 'float16' }, keepsCrop: true },
   encode,
 
   /** Gives the patch kernel a time axis, resizes the position embeddings, and folds the class token into the first one. */

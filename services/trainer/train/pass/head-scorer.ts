@@ -7,6 +7,7 @@ import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { HeadSearch } from '@thaw/graph/head-search/candidates.ts';
 import { poolClip, storedShapeOf } from '@thaw/graph/head-search/clip-pooling.ts';
 import type { HeadScore } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
+import { defaultPenalty } from '@thaw/tasks/probes/linear-probe.ts';
 import {
   canCrossValidate,
   type Example,
@@ -106,7 +107,7 @@ async function scoreOf({ context, link, pause }: ScoringWork, examples: readonly
   if (!canCrossValidate(examples)) return 0;
   const classes = Math.min(searchedClassesMax, context.manifest.classes.length);
   const predictions = await predictLabels(examples, classes, {
-    hasFixedPenalty: true,
+    penalty: context.job.model.search?.penalty ?? defaultPenalty,
     pause() {
       link.board.tick(0);
       return pause();

@@ -39,7 +39,7 @@ interface Options {
   readonly noise?: number;
   readonly normalizesRounds?: boolean;
   readonly emaDecay?: number;
-  readonly onNonFinite?: 'fail' | 'skipStep';
+  readonly onNonFinite?: 'fail' | 'skipRare' | 'skipStep';
   readonly trouble?: (step: number, shard: number) => 'empty' | 'NaN' | null;
 }
 

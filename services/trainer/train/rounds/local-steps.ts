@@ -28,7 +28,7 @@ export async function trainRound(epoch: RunningEpoch, round: Round, observer: Ro
   const replica = epoch.runtime.beginRound({
     ...round,
     learningRates,
-    maySkip: epoch.runtime.onNonFinite === 'skipStep',
+    maySkip: epoch.runtime.onNonFinite !== 'fail',
   });
   const running = { epoch, round, replica, batches: roundBatches(epoch, round, replica), observer };
   try {

@@ -33,7 +33,7 @@ export function updateRuleOf(
     l2: job.train.l2,
     l2sp: stage.l2sp,
     pretrained: new Map([...source].filter(([name]) => name.startsWith('backbone/'))),
-    clipNorm: job.train.gradientClip?.norm ?? null,
+    clipNorm: job.train.gradientClip?.norm ?? stage.clipNorm ?? null,
     normalizesRounds: stage.normalizesRounds,
     emaDecay: stage.emaDecay,
     stage: { index, name: stage.name },

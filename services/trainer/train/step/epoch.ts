@@ -8,7 +8,7 @@ import type { StepResult } from '../../collective/collective.ts';
 import { trainRound } from '../rounds/local-steps.ts';
 import { addRound, requireSamples } from './epoch-sums.ts';
 import type { EpochWork, RoundOutcome } from './epoch-work.ts';
-import { isSkipped, nonFiniteParts } from './non-finite.ts';
+import { isSkipped, nonFiniteParts, requireRareSkips } from './non-finite.ts';
 import { roundObserver } from './observe-step.ts';
 import { samplesAfter } from './reading-order.ts';
 import { type RunningEpoch, startEpoch } from './running-epoch.ts';
@@ -39,6 +39,7 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
     const outcome = await (localSteps === 1 ? trainStep(epoch, round) : trainRound(epoch, round, observer));
     const { acknowledgedSyncPoint, bytes } = outcome.reduced;
     sums = addRound(work, sums, outcome);
+    if (outcome.stepsNonFinite > 0) requireRareSkips(work, round.last, sums.stepsSkipped);
     appliedStep = round.last;
     reducedBytes += bytes.sent + bytes.received;
     work.applied(appliedStep, sums);

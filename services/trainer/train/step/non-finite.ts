@@ -6,6 +6,10 @@ import type { TrainingStage } from '../stage/training-stage.ts';
 import { invalidStatistics } from '../state/batch-statistics.ts';
 import type { EpochWork } from './epoch-work.ts';
 
+const advice = 'a lower learningRate or gradientClip usually helps, and `onNonFinite: skipStep` skips such steps';
+/** The share of an epoch's steps that `skipRare` may skip. */
+const rareShareMax = 0.01;
+
 /** A part of a step that is not finite: the loss, a tensor of the gradient, or a layer's statistics. */
 interface NonFinitePart {
   readonly tensor?: string;
@@ -34,12 +38,27 @@ export function isSkipped(
   [first, ...others]: readonly NonFinitePart[],
 ): boolean {
   if (first === undefined) return false;
-  if (runtime.onNonFinite === 'skipStep') return true;
+  if (runtime.onNonFinite !== 'fail') return true;
   const more = others.length > 0 ? ` and ${others.length} more` : '';
   throw new ThawError(
     'NonFinite',
-    `stage "${runtime.stage.name}", step ${step}: found NaN or infinity in ${first.description}${more}; ` +
-      'a lower learningRate or gradientClip usually helps, and `onNonFinite: skipStep` skips such steps',
+    `stage "${runtime.stage.name}", step ${step}: found NaN or infinity in ${first.description}${more}; ${advice}`,
     { data: { stage, step, tensor: first.tensor } },
+  );
+}
+
+/** Throws NonFinite if the epoch has skipped more steps than `skipRare` allows. All members have the same count. */
+export function requireRareSkips(
+  { runtime, directive: { stage, epochFirstStep, lastStep } }: Pick<EpochWork, 'runtime' | 'directive'>,
+  step: number,
+  stepsSkipped: number,
+): void {
+  const skipsMax = Math.max(1, Math.floor(rareShareMax * (lastStep - epochFirstStep + 1)));
+  if (runtime.onNonFinite !== 'skipRare' || stepsSkipped <= skipsMax) return;
+  throw new ThawError(
+    'NonFinite',
+    `stage "${runtime.stage.name}", step ${step}: found NaN or infinity, and ${stepsSkipped} skipped steps in this ` +
+      `epoch; expected at most ${skipsMax}; ${advice}`,
+    { data: { stage, step } },
   );
 }

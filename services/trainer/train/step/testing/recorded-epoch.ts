@@ -42,7 +42,7 @@ const layout = tensorLayout([{ name: 'head/kernel', shape: [2] }]);
 type HostBatch = MicroBatch & { readonly features: Float32Array };
 
 interface Options {
-  readonly onNonFinite?: 'fail' | 'skipStep';
+  readonly onNonFinite?: 'fail' | 'skipRare' | 'skipStep';
   readonly bad?: readonly number[];
   readonly steps?: readonly [first: number, last: number];
   readonly classWeights?: readonly number[] | null;
