@@ -104,6 +104,8 @@ const flips: Readonly<Record<string, Flip>> = {
   'spec.model.input.segments': flip('result', 2, clip),
   'spec.model.features.grid': flip('result', 2, clip),
   'spec.model.features.precision': flip('result', 'float16', clip),
+  // The tiny job classifies images. video-defaults.slow.test.ts covers this field's effect.
+  'spec.model.pooling': flip('refused', 'motion'),
   'spec.model.cut': flip('result', 'block2_relu'),
   'spec.model.head[].globalAveragePooling': flip('result', {}, head({})),
   'spec.model.head[].globalMaxPooling': flip('result', {}, head({})),

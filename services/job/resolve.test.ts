@@ -263,7 +263,8 @@ test('the default head is global average pooling if the job cuts the backbone at
     [{ features: { grid: 3, precision: 'float32' }, head: [] }, [stored({ grid: 3, precision: 'float32' })]],
     [{ features: {}, head: [] }, [stored({ precision: 'float16' })]],
   ] as const) {
-    const { head } = resolvedTinyJob({ spec: { model: { head: undefined, ...model } } }, { facts }).model;
+    const known = { facts: { ...facts, hasOwnCut: 'cut' in model } };
+    const { head } = resolvedTinyJob({ spec: { model: { head: undefined, ...model } } }, known).model;
     assert.deepEqual(head.slice(0, -1), layers, JSON.stringify(model));
   }
 });

@@ -161,7 +161,7 @@ for (const field of [
   'model.head=[{flatten: {}}]',
   'train.schedule.preset=full',
   'defaults=4',
-  'model.input.frames=2',
+  'model.input={frames: 2, segments: 1}',
 ]) {
   it(`model.pooling is refused with ${field}`, async () => {
     await assert.rejects(prepare(31, ['model.pooling=motion', field]), {

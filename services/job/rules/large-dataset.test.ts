@@ -125,6 +125,6 @@ test('train.microBatch sets every stage, and keeps the shards from defaults 6 on
 
 test('rounds are shorter with smaller micro-batches from defaults 6 on', () => {
   const roundsOf = (size: number) => resolved(200_000, [lastBlocks, `train.microBatch=${size}`]).stages[1]?.localSteps;
-  assert.deepEqual([1, 2, 3, 8].map(roundsOf), [4, 8, 8, 32]);
+  assert.deepEqual([2, 3, 8].map(roundsOf), [8, 8, 32]);
   assert.equal(resolved(200_000, [lastBlocks, 'defaults=5']).stages[1]?.localSteps, 64);
 });

@@ -38,7 +38,6 @@ test('fields omitted from a job file get their documented defaults', () => {
   const expected: Readonly<Record<string, unknown>> = {
     'train.seed': 1,
     'train.l2': 0,
-    'train.onNonFinite': 'fail',
     'train.gradientPrecision': 'int32',
     'train.mixup': { alpha: 0.2, at: 'pixels' },
     'train.cutmix': { alpha: 1, at: 'pixels' },

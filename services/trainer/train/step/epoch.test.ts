@@ -312,7 +312,7 @@ test('skipRare skips one non-finite step of a short epoch, and fails at the seco
     anEpoch({ onNonFinite: 'skipRare', agreed: (step) => (steps.includes(step) ? { loss: Number.NaN } : {}) });
   const once = withNaN([2]);
   assert.deepEqual([(await once.trained).sums.stepsSkipped, once.seen.applied], [1, [1, 3]]);
-  await assert.rejects(withNaN([1, 3]).trained, { code: 'NonFinite', data: { stage: 0, step: 3 } });
+  await assert.rejects(withNaN([1, 3]).trained, { code: 'NonFinite', data: { stage: 2, step: 3 } });
 });
 
 test('an epoch fails if all of its steps are skipped as non-finite', async () => {
