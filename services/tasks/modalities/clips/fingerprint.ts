@@ -7,7 +7,7 @@ import { type Fingerprint, imageFingerprints } from '../images/fingerprint.ts';
 import type { Fingerprints } from '../modality.ts';
 import { decodeClip } from './decode-clip.ts';
 
-interface ClipFingerprint {
+export interface ClipFingerprint {
   readonly middle: Fingerprint;
   /** [frames, cells]: each cell's gray level minus its mean over the frames. */
   readonly motion: Float32Array;
