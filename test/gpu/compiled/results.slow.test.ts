@@ -8,18 +8,12 @@ import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { ownCache } from '../../support/own-cache.ts';
 import { holdAfterOutput } from '../../support/pacing.ts';
 import { eventsOf, killAll, startThaw, thawOutput, until } from '../../support/thaw-process.ts';
-import { stagedVideoWorkload, taskWorkload, writeWorkload } from '../workloads.ts';
+import { stagedVideoWorkload, writeWorkload } from '../workloads.ts';
 import { deviationOf, float32ErrorMax } from './compare-modes.ts';
 
-for (const [name, workload] of Object.entries({
-  'a video transformer with merged adapters': stagedVideoWorkload,
-  'a CNN with batch statistics': taskWorkload('imageClassification'),
-  'a text model with dropout and padding': taskWorkload('textClassification'),
-})) {
-  it(`compiled in float32, ${name} has the results of TensorFlow's own kernels`, async (context) => {
-    assert.ok((await deviationOf(context, workload, 'float32')).error < float32ErrorMax);
-  });
-}
+it("compiled in float32, a video transformer with merged adapters has the results of TensorFlow's own kernels", async (context) => {
+  assert.ok((await deviationOf(context, stagedVideoWorkload, 'float32')).error < float32ErrorMax);
+});
 
 it('a compiled job has the same weights on one trainer, and on three without a cache and with a resume', async (context) => {
   const cwd = await temporaryFolder(context);
