@@ -15,9 +15,6 @@ export interface Entry {
   readonly accumulates?: boolean;
 }
 
-const measuresGpuSteps = ({ networks, members }: BenchmarkOptions): boolean =>
-  networks !== undefined || members !== undefined;
-
 export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> = {
   Quality: {
     quality: {
@@ -78,15 +75,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
   },
   'Training speed': {
-    start: {
-      summary: 'Time to the first step and prediction vs. Python',
-      options: {
-        networks: 'mobilenetV2,resnet50,vjepa2,distilbert,distilgpt2',
-        sizes: 'SIZES (only the models with these input sizes)',
-        passes: '3',
-      },
-      load: async () => (await import('./engine/start.ts')).benchStart,
-    },
     'time-to-result': {
       summary: 'A whole staged job vs. PyTorch DDP',
       note: 'VGG16 takes 25 minutes or more. Results accumulate.',
@@ -99,16 +87,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       },
       load: async () => (await import('./images/time-to-result.ts')).benchTimeToResult,
       accumulates: true,
-    },
-    texts: {
-      summary: 'Steps and epochs of distilgpt2 vs. PyTorch',
-      options: {
-        networks: "'the last 2 blocks,all blocks' (trained layers)",
-        steps: '10',
-        passes: '2',
-        epochs: '3 (0: steps only)',
-      },
-      load: async () => (await import('./text/texts.ts')).benchTexts,
     },
     'frozen-pass': {
       summary: 'The frozen pass over short and long texts vs. transformers',
@@ -165,19 +143,9 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./engine/engines.ts')).benchEngines,
     },
     gpu: {
-      summary: 'Whole jobs or single steps on a null CUDA driver',
-      note: 'Whole jobs need 16 GB of disk. The options after --folder measure steps.',
-      options: {
-        cases: 'resnet50,distilbert,vjepa2',
-        folder: 'PATH (keeps the jobs)',
-        networks: 'resnet50,distilbert,smollm2,frozen-resnet50,vjepa2,keras',
-        members: '1,2',
-      },
-      load: async (options) =>
-        measuresGpuSteps(options)
-          ? (await import('./engine/gpu.ts')).benchGpu
-          : (await import('./gpus/whole-jobs.ts')).benchWholeJobs,
-      fileSuffix: (options) => (measuresGpuSteps(options) ? '' : '-jobs'),
+      summary: 'Transfers and launches per step on a null CUDA driver',
+      options: { networks: 'resnet50,distilbert,smollm2,frozen-resnet50,vjepa2,keras', members: '1,2' },
+      load: async () => (await import('./engine/gpu.ts')).benchGpu,
     },
     'multi-gpu': {
       summary: 'Several simulated GPUs vs. one',
@@ -226,12 +194,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { datasets: 'folders of videos in class folders (required)' },
       load: async () => (await import('./video/copy-accuracy.ts')).benchCopyAccuracy,
     },
-    'brief-events': {
-      summary: 'Default settings on videos with brief events',
-      note: 'Takes 25 minutes of CPU time.',
-      options: { images: '120 (videos)', folder: 'PATH (keeps the jobs)' },
-      load: async () => (await import('./video/brief-events.ts')).benchBriefEvents,
-    },
     'action-detection': {
       summary: 'Temporal action detection vs. ActionFormer',
       note: "Build the clone's libs/utils extension in place first. Takes 20 minutes.",
@@ -255,6 +217,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       note: 'The bucket and the GPU are simulated.',
       options: { cases: 'kills,gpu', images: '5000 for kills, 1000 for gpu' },
       load: async () => (await import('./inference/bucket-predict.ts')).benchBucketPredict,
+      accumulates: true,
     },
     search: {
       summary: 'thaw nearest vs. NumPy',
@@ -284,12 +247,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       note: 'Needs root.',
       options: { members: '2,8', megabytes: '256 (divided by the number of hosts)', passes: '3' },
       load: async () => (await import('./allreduce/allreduce-cpu.ts')).benchAllreduceCpu,
-    },
-    scaling: {
-      summary: 'Throughput of a whole job on simulated hosts',
-      note: 'Needs root.',
-      options: { members: '1,2,4,8', megabits: '40', steps: '7' },
-      load: async () => (await import('./allreduce/scaling.ts')).benchScaling,
     },
     switch: {
       summary: 'Time lost when the number of trainers changes',
@@ -336,6 +293,11 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       accumulates: true,
       load: async () => (await import('./large-video/large-video.ts')).benchLargeVideo,
     },
+    'video-plan': {
+      summary: 'The planned GPU hours of a job on 250,000 videos',
+      note: 'Uses the decoding times that the copies benchmark has stored.',
+      load: async () => (await import('./large-video/video-plan.ts')).benchVideoPlan,
+    },
     monitoring: {
       summary: 'Dashboard answers and alerts with a real Prometheus',
       options: {
@@ -345,11 +307,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       },
       accumulates: true,
       load: async () => (await import('./large-video/monitoring.ts')).benchMonitoring,
-    },
-    bucket: {
-      summary: 'Feature extraction from videos in an S3 bucket',
-      options: { images: '60 (videos)', networks: 'tiny (or resnet18, which adds a PyTorch baseline)' },
-      load: async () => (await import('./data/bucket.ts')).benchBucket,
     },
   },
 };

@@ -15,11 +15,11 @@ test('benchmark options are parsed into numbers and lists', () => {
 test('an unknown benchmark or invalid option is rejected with an error that names it', () => {
   const mistakes = {
     alreduce: /mean allreduce/,
-    'start --psases 2': /--psases/,
-    'start --megabits 2': /--megabits/,
-    'start --passes': /--passes needs/,
-    'start --sizes 96,x': /--sizes: /,
-    'start vgg16': /"vgg16"/,
+    'forgetting --psases 2': /--psases/,
+    'forgetting --megabits 2': /--megabits/,
+    'forgetting --passes': /--passes needs/,
+    'forgetting --sizes 96,x': /--sizes: /,
+    'forgetting vgg16': /"vgg16"/,
   };
   for (const [line, expected] of Object.entries(mistakes)) assert.throws(() => parseCommand(line.split(' ')), expected);
 });

@@ -27,7 +27,7 @@ import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harn
 const limitBytes = 1.2e9;
 const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(2)} GB`;
 
-interface MemoryResult {
+export interface MemoryResult {
   readonly isLimited: boolean;
   readonly weightsBytes: number;
   readonly trainerBytes: number;

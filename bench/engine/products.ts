@@ -15,7 +15,7 @@ import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
 import { microBatchOf } from '@thaw/trainer/train/stage/micro-batch.ts';
 import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { cpuMilliseconds, spreadOf } from '../harness/statistics.ts';
-import { type StartCase, startCases, writeStartJob } from './start-cases.ts';
+import { type ProductsCase, productsCases, writeProductsJob } from './products-cases.ts';
 
 interface Compared {
   /** Ratio of the median CPU time in bfloat16 to that in float32. */
@@ -33,9 +33,9 @@ export interface ProductsResult {
 export async function benchProducts(options: BenchmarkOptions, print: Print): Promise<ProductsResult[]> {
   const { networks = ['mobilenetV2', 'resnet50', 'distilbert', 'vjepa2'], passes = 5 } = options;
   const results: ProductsResult[] = [];
-  for (const one of startCases.filter(({ network }) => networks.includes(network))) {
+  for (const one of productsCases.filter(({ network }) => networks.includes(network))) {
     await inFolder(async (folder) => {
-      await writeStartJob(folder, one);
+      await writeProductsJob(folder, one);
       const [wide, narrow] = [await worksOf(folder, one, 'float32'), await worksOf(folder, one, 'bfloat16')];
       const [frozen, gradients] = [
         compared(wide.frozen, narrow.frozen, passes),
@@ -49,7 +49,7 @@ export async function benchProducts(options: BenchmarkOptions, print: Print): Pr
   return results;
 }
 
-async function worksOf(folder: string, { batch }: StartCase, products: string) {
+async function worksOf(folder: string, { batch }: ProductsCase, products: string) {
   const jobText = await readFile(path.join(folder, 'job.yaml'), 'utf8');
   const places = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: cacheDirectory(process.env) };
   const prepared = await prepareJob({ jobText, set: [`trainers.matmulPrecision=${products}`], ...places });

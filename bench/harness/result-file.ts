@@ -38,6 +38,7 @@ export const currentOrigin = (): Origin => ({
 /** Returns the file's path. */
 export async function writeResults(name: string, contents: ResultFile): Promise<string> {
   const file = resultFile(name);
+  if (contents.results.length === 0) throw new Error(`the benchmark returned no results, so ${file} is unchanged`);
   await mkdir(path.dirname(file), { recursive: true });
   await writeFile(file, `${JSON.stringify(contents, null, 2)}\n`);
   return file;

@@ -1,5 +1,5 @@
 // Estimates the host memory of a trainer with a GPU, without its data loader. Activations and gradients are on the GPU.
-// The constants were measured under the null driver (test/gpu/memory.gpu.ts, `npm run bench -- gpu`). Pure.
+// The constants were measured under the null driver (test/gpu/memory.gpu.ts). Pure.
 
 import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';

@@ -1,32 +1,23 @@
-// Generates the benchmark tables of README.md and docs/benchmarks.md from the benchmark result files. In the latter,
-// each table is followed by the command that reproduces it and the machine it was measured on.
+// Generates the benchmark tables of the docs from the result files.
+// Each table is followed by the command that reproduces it and the machine it was measured on.
 
-import { readFile } from 'node:fs/promises';
-import path from 'node:path';
-import { plural } from '@thaw/common/text/number-text.ts';
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { ProductsResult } from '../../../bench/engine/products.ts';
-import type { Start } from '../../../bench/engine/start.ts';
-import type { ResultFile } from '../../../bench/harness/result-file.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
 import type { ForgettingResult } from '../../../bench/images/forgetting.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
 import type { CopiesResult } from '../../../bench/video/copies.ts';
 import type { CopyAccuracyResult } from '../../../bench/video/copy-accuracy.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
-import { caseName, percent, rowsByGroup, seconds, twoDecimals } from './cells.ts';
+import { caseName, percent, rowsByGroup, twoDecimals } from './cells.ts';
 import { compiledHostsTable, precisionTable, rooflineTable } from './compile-tables.ts';
-import { gpuJobTable, gpuStepTable } from './gpu-tables.ts';
-import { headlineRows } from './headline-rows.ts';
-import { largeVideoTable } from './large-video-table.ts';
+import { gpuStepTable } from './gpu-tables.ts';
+import { largeVideoTable, videoPlanTable } from './large-video-table.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
 import { monitoringTable } from './monitoring-table.ts';
-import { briefEventsTable, qualityTable, unfreezingTable } from './quality-tables.ts';
+import { qualityTable, unfreezingTable } from './quality-tables.ts';
+import { sourcesText, storedResults, versionsOf } from './stored-results.ts';
 import { type Summary, summaries } from './summary-tables.ts';
-
-type BenchmarkFile = ResultFile<never>;
-
-const folder = path.join('bench', 'results');
 
 const meanAndLowest = (values: readonly number[]): string[] => [percent(meanOf(values)), percent(Math.min(...values))];
 
@@ -42,14 +33,13 @@ function linkCase({ hosts, trainersPerHost, topology }: LinkResult): string {
 /** The tables that show one result file, by its name. */
 const tables: Readonly<Record<string, (results: readonly never[]) => string>> = {
   quality: qualityTable,
-  'brief-events': briefEventsTable,
   unfreezing: unfreezingTable,
-  'gpu-jobs': gpuJobTable,
   gpu: gpuStepTable,
   roofline: rooflineTable,
   precision: precisionTable,
   'compiled-hosts': compiledHostsTable,
   'large-video': largeVideoTable,
+  'video-plan': videoPlanTable,
   copies: each<CopiesResult>(['per clip', 'CPU time in extraction', 'in a LoRA epoch', 'stored'], (one) => [
     one.defaults < 6 ? 'originals (`defaults: 5`)' : 'compact copies',
     ...[one.passSeconds, one.epochSeconds].map((time) => `${Math.round(1000 * time)} ms`),
@@ -66,26 +56,6 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   monitoring: monitoringTable,
   'multi-gpu': multiGpuTable,
   'local-steps': localStepsTable,
-  start: each<Start>(
-    [
-      'model',
-      'first step',
-      'in Python',
-      'first step of the first run',
-      'one prediction',
-      'in Python',
-      "trainer's peak memory",
-      "coordinator's",
-    ],
-    ({ network, step, answer, peaks }) => [
-      network,
-      ...[step.thawSeconds, step.peerSeconds, step.thawFirstSeconds, answer.thawSeconds, answer.peerSeconds].map(
-        seconds,
-      ),
-      `${peaks.trainer} MB`,
-      `${peaks.coordinator} MB`,
-    ],
-  ),
   products: each<ProductsResult>(
     [
       'bfloat16 vs. float32',
@@ -145,7 +115,7 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
 /** Returns every table with its marker name, such as `benchmark start`. */
 export async function benchmarkTables(root: string): Promise<(readonly [string, string])[]> {
   const single = Object.entries(tables).map(async ([name, table]) => {
-    const file = await readResults(root, `${name}.json`);
+    const file = await storedResults(root, name);
     return [`benchmark ${name}`, `${table(file.results)}\n${sourcesText([file])}`] as const;
   });
   const combined = Object.entries(summaries).map(
@@ -156,47 +126,16 @@ export async function benchmarkTables(root: string): Promise<(readonly [string, 
 
 async function summaryText(root: string, { header, parts }: Summary): Promise<string> {
   const read = await Promise.all(
-    Object.entries(parts).map(async ([name, rows]) => ({ rows, file: await readResults(root, `${name}.json`) })),
+    Object.entries(parts).map(async ([name, rows]) => ({ rows, file: await storedResults(root, name) })),
   );
-  const all = read.flatMap(({ rows, file }) => rows(file.results).map((row) => [...row, `\`${file.benchmark}\``]));
-  return `${tableOf([...header, 'benchmark'], all)}\n${sourcesText(read.map(({ file }) => file))}`;
-}
-
-/** The commands that reproduce the files, grouped by machine. */
-function sourcesText(files: readonly BenchmarkFile[]): string {
-  const command = ({ benchmark, options }: BenchmarkFile): string =>
-    `\`${['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ')}\``;
-  const origins = rowsByGroup(files, originText, (origin, all) => [...all.map(command), origin]);
-  return `${origins.map((words) => words.join(', ')).join('; ')}\n`;
-}
-
-function originText({ version, machine, results }: ResultFile): string {
-  const machines = results
-    .map((result) => result.measuredOn ?? machine)
-    .map(({ cores, cpu }) => `${plural(cores, 'core')} (${cpu.replace(/\(R\)| Processor/g, '')})`);
-  return `${version ? `Thaw ${version} on ` : ''}${[...new Set(machines)].join(' and ')}`;
-}
-
-/** Returns the README's table. */
-export async function headlineTable(root: string): Promise<string> {
-  const read = async (name: string) => (await readResults(root, `${name}.json`)).results;
-  return tableOf(
-    ['Measurement', 'Thaw', 'Baseline'],
-    headlineRows({
-      roofline: await read('roofline'),
-      largeVideo: await read('large-video'),
-      goodput: await read('goodput'),
-      quality: await read('quality'),
-      timeToResult: await read('time-to-result'),
-    }),
+  const all = read.flatMap(({ rows, file: { benchmark, results } }) =>
+    [...new Set(results.map((result) => versionsOf(result)))].flatMap((version) =>
+      rows(results.filter((result) => versionsOf(result) === version)).map((row) => [
+        ...row,
+        `\`${benchmark}\``,
+        version,
+      ]),
+    ),
   );
-}
-
-async function readResults(root: string, name: string): Promise<BenchmarkFile> {
-  return JSON.parse(await readFile(path.join(root, folder, name), 'utf8')) as BenchmarkFile;
-}
-
-function optionText([name, value]: [string, unknown]): string {
-  const text = Array.isArray(value) ? value.join(',') : String(value);
-  return `--${name} ${text.includes(' ') ? `'${text}'` : text}`;
+  return `${tableOf([...header, 'benchmark', 'version'], all)}\n${sourcesText(read.map(({ file }) => file))}`;
 }

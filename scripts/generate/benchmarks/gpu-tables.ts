@@ -1,7 +1,6 @@
 // Formats the results of the GPU benchmark.
 
 import type { GpuResult, UnitResult } from '../../../bench/engine/gpu.ts';
-import type { WholeJobResult } from '../../../bench/gpus/whole-jobs.ts';
 import { tableOf } from '../markdown-table.ts';
 
 type Columns = Readonly<Record<string, (result: UnitResult) => string>>;
@@ -26,33 +25,6 @@ const costs: Columns = {
   'peak device memory, MB': ({ peakBytes }) => megabytes(peakBytes),
   'estimated A100 time, ms': ({ estimatedA100Ms }) => number(estimatedA100Ms),
 };
-
-/** The share of time for which the benchmark reports the necessary CPU cores. */
-const busyShare = 0.85;
-
-export function gpuJobTable(results: readonly WholeJobResult[]): string {
-  const share = ({ seconds, busySeconds }: WholeJobResult['training']): string =>
-    `${((100 * busySeconds) / seconds).toFixed(0)}%`;
-  const busy = results.map(({ title, whole, training, hostBytes, secondsByActivity }) => [
-    title,
-    `${whole.seconds.toFixed(0)} s`,
-    share(whole),
-    share(training),
-    `${secondsByActivity.features.toFixed(0)} s`,
-    Math.ceil((busyShare * whole.cpuSeconds) / whole.busySeconds),
-    ...[hostBytes.peak, hostBytes.requested].map((bytes) => `${(bytes / 1e9).toFixed(1)} GB`),
-  ]);
-  const titles = [
-    'whole command',
-    'GPU busy',
-    'GPU busy from the first step to the end of the test',
-    'features',
-    'cores for 85%',
-    'peak host memory',
-    'memory request',
-  ];
-  return tableOf(['job', ...titles], busy);
-}
 
 export function gpuStepTable(results: readonly GpuResult[]): string {
   const units = results.filter((result) => result.kind === 'unit');

@@ -1,14 +1,16 @@
-// Formats the runs of the large-video benchmark.
+// Formats the runs of the large-video benchmark, and the plan of the full-size job.
 
 import type { LargeVideoResult } from '../../../bench/large-video/large-video.ts';
+import type { VideoPlanResult } from '../../../bench/large-video/video-plan.ts';
 import { tableOf } from '../markdown-table.ts';
-import { grouped, seconds, twoDecimals } from './cells.ts';
+import { found, gigabytes, grouped, hours, seconds, twoDecimals } from './cells.ts';
+import { versionsOf } from './stored-results.ts';
 
 const names = ['speedup', 'full speed', 'size', 'scaled', 'second job', 'CPUs', 'CPUs with faults'];
 
 export function largeVideoTable(results: readonly LargeVideoResult[]): string {
   const isHeadOnly = ({ name }: LargeVideoResult): boolean => names.includes(name);
-  return `${unfrozenTable(results.filter((one) => !isHeadOnly(one)))}\n\n${headTable(results.filter(isHeadOnly))}`;
+  return `${unfrozenTable(results.filter((one) => !isHeadOnly(one)))}\n${headTable(results.filter(isHeadOnly))}`;
 }
 
 function unfrozenTable(results: readonly LargeVideoResult[]): string {
@@ -28,6 +30,7 @@ function unfrozenTable(results: readonly LargeVideoResult[]): string {
         ? twoDecimals(run.plannedSeconds / (run.plansLastStage ? run.lastStageSeconds : run.seconds))
         : '',
       run.busy ? twoDecimals(run.trainerDecodesPerClip) : '',
+      versionsOf(run),
     ];
   });
   const header = [
@@ -40,7 +43,7 @@ function unfrozenTable(results: readonly LargeVideoResult[]): string {
     'GPU busy, last stage',
     'after its first epoch',
   ];
-  return tableOf([...header, 'speedup', 'planned / measured', "trainers' decodes per clip"], rows);
+  return tableOf([...header, 'speedup', 'planned / measured', "trainers' decodes per clip", 'version'], rows);
 }
 
 function headTable(results: readonly LargeVideoResult[]): string {
@@ -63,6 +66,7 @@ function headTable(results: readonly LargeVideoResult[]): string {
       run.downloadsPerClip.toFixed(3),
       run.decodesPerClip.toFixed(3),
       `${twoDecimals(run.trainerPeakBytes / 1e9)} GB`,
+      versionsOf(run),
     ];
   });
   const header = [
@@ -75,5 +79,26 @@ function headTable(results: readonly LargeVideoResult[]): string {
     'planned / measured',
     'head stage',
   ];
-  return tableOf([...header, 'downloads per clip', 'decodes per clip', "trainer's peak memory"], rows);
+  return tableOf([...header, 'downloads per clip', 'decodes per clip', "trainer's peak memory", 'version'], rows);
+}
+
+export function videoPlanTable(results: readonly VideoPlanResult[]): string {
+  const { startSeconds, passSeconds, passCores, stages, endSeconds, storedBytes } = found(results, () => true);
+  const longest = Math.max(...Object.values(passSeconds));
+  const [limit] = found(Object.entries(passSeconds), ([, time]) => time === longest);
+  const stageRows = stages.map((stage, index) => [
+    `Stage \`${stage.name}\``,
+    hours(stage.seconds - (index === 0 ? longest : 0)),
+    stage.bottleneck,
+    stage.cores,
+    `${gigabytes(stage.input.fetchedBytes)} per epoch`,
+  ]);
+  return tableOf(
+    ['Part', 'GPU hours', 'Bottleneck', 'Cores that keep the GPU busy', 'Workspace traffic'],
+    [
+      ['Feature extraction', hours(longest), limit, passCores, `${gigabytes(storedBytes)} written`],
+      ...stageRows,
+      ['Startup, test and export', hours(startSeconds + endSeconds), '', '', ''],
+    ],
+  );
 }

@@ -5,6 +5,7 @@ import { meanOf } from '../../../bench/harness/statistics.ts';
 import type { LargeDefaultsResult } from '../../../bench/quality/large-defaults.ts';
 import type { LocalStepsResult } from '../../../bench/quality/local-steps.ts';
 import { tableOf } from '../markdown-table.ts';
+import { versionsOf } from './stored-results.ts';
 
 const milliseconds = (seconds: number): string =>
   `${Number((1000 * seconds).toPrecision(3)).toLocaleString('en-US')} ms`;
@@ -36,17 +37,24 @@ export function localStepsTable(results: readonly (LocalStepsResult | LargeDefau
   const rows = results
     .filter((result) => 'local' in result)
     .toSorted((a, b) => a.dataset.localeCompare(b.dataset) || a.shards - b.shards)
-    .map(({ title, shards, steps, localSteps, frozen, everyStep, local }) => [
-      title,
-      shards,
-      steps,
-      localSteps,
-      ...cells([frozen], everyStep, local),
+    .map((one) => [
+      one.title,
+      one.shards,
+      one.steps,
+      one.localSteps,
+      ...cells([one.frozen], one.everyStep, one.local),
+      versionsOf(one),
     ]);
   const largeRows = results
     .filter((result) => 'scaled' in result)
     .toSorted((a, b) => a.title.localeCompare(b.title))
-    .map(({ title, base, scaled }) => [title, scaled.length, scaled[0]?.shards ?? 0, ...cells(base, scaled)]);
+    .map((one) => [
+      one.title,
+      one.scaled.length,
+      one.scaled[0]?.shards ?? 0,
+      ...cells(one.base, one.scaled),
+      versionsOf(one),
+    ]);
   return [
     tableOf(
       [
@@ -55,6 +63,7 @@ export function localStepsTable(results: readonly (LocalStepsResult | LargeDefau
         'steps',
         '`localSteps`',
         ...['accuracy', 'loss'].flatMap((metric) => [`frozen ${metric}`, 'unfrozen', 'with local steps']),
+        'version',
       ],
       rows,
     ),
@@ -64,6 +73,7 @@ export function localStepsTable(results: readonly (LocalStepsResult | LargeDefau
         'seeds',
         'shards',
         ...['accuracy', 'loss'].flatMap((metric) => [`baseline ${metric}`, 'default settings']),
+        'version',
       ],
       largeRows,
     ),

@@ -1,6 +1,5 @@
 // Tables of the quality benchmark.
 
-import { metricTitle } from '@thaw/results/metric-text.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
 import {
   datasets,
@@ -12,8 +11,8 @@ import {
 import { newDomainMethods } from '../../../bench/quality/new-domain.ts';
 import { type QualityResult, videoBackbones } from '../../../bench/quality/quality.ts';
 import type { UnfreezingResult } from '../../../bench/quality/unfreezing.ts';
-import type { BriefEventsResult } from '../../../bench/video/brief-events.ts';
 import { tableOf } from '../markdown-table.ts';
+import { versionsOf } from './stored-results.ts';
 
 /** The mean of a metric over the seeds, in percent. */
 function scoreText(result: QualityResult | undefined, metric = 'accuracy'): string {
@@ -35,9 +34,10 @@ export function qualityTable(results: readonly QualityResult[]): string {
         thaw ? `${thaw.cpuSeconds} s` : '–',
         // A classification recipe's time covers only its feature extraction.
         recipe?.cpuSeconds === undefined || recipe.model ? '–' : `${recipe.cpuSeconds} s`,
+        versionsOf(thaw),
       ];
     });
-  return `${tableOf(['dataset', 'Thaw', 'seeds', 'recipe', 'CPU time', 'recipe CPU time'], rows)}\n${videoTable(results)}\n${newDomainTable(results)}`;
+  return `${tableOf(['dataset', 'Thaw', 'seeds', 'recipe', 'CPU time', 'recipe CPU time', 'version'], rows)}\n${videoTable(results)}\n${newDomainTable(results)}`;
 }
 
 function videoTable(results: readonly QualityResult[]): string {
@@ -54,32 +54,24 @@ function videoTable(results: readonly QualityResult[]): string {
         videoBackbones[thaw?.model ?? '']?.title ?? '–',
         ...found.map((result) => scoreText(result)),
         thaw ? `${thaw.cpuSeconds} s` : '–',
+        versionsOf(thaw),
       ];
     });
   const probes = backbones.map(([, { title }]) => `${title} in PyTorch`);
-  return tableOf(['video dataset', 'chosen backbone', 'Thaw', ...probes, 'CPU time'], rows);
+  return tableOf(['video dataset', 'chosen backbone', 'Thaw', ...probes, 'CPU time', 'version'], rows);
 }
 
 function newDomainTable(results: readonly QualityResult[]): string {
-  const rows = newDomainDatasets.map(({ name, title, repository, isHeldOut }) => [
-    `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
-    ...Object.keys(newDomainMethods).map((wanted) =>
-      scoreText(results.find(({ dataset, method }) => dataset === name && method === wanted)),
-    ),
-  ]);
-  return tableOf(['lip reading', ...Object.values(newDomainMethods).map(({ title }) => title)], rows);
-}
-
-export function briefEventsTable(results: readonly BriefEventsResult[]): string {
-  const rows = results.flatMap(({ task, testVideos, scores }) =>
-    Object.entries(scores).map(([metric, score]) => [
-      `\`${task}\``,
-      testVideos,
-      metricTitle(metric),
-      (100 * score).toFixed(1),
-    ]),
-  );
-  return tableOf(['task', 'test videos', 'metric', 'Thaw'], rows);
+  const measured = Object.entries(newDomainMethods).filter(([name]) => results.some(({ method }) => method === name));
+  const rows = newDomainDatasets.map(({ name, title, repository, isHeldOut }) => {
+    const resultOf = (wanted: string) => results.find(({ dataset, method }) => dataset === name && method === wanted);
+    return [
+      `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
+      ...measured.map(([method]) => scoreText(resultOf(method))),
+      versionsOf(resultOf('thaw'), resultOf('head')),
+    ];
+  });
+  return tableOf(['lip reading', ...measured.map(([, { title }]) => title), 'version'], rows);
 }
 
 const unfreezingMethods = {

@@ -3,7 +3,7 @@
 import type { AllreduceResult } from '../../../bench/allreduce/allreduce.ts';
 import type { CpuResult } from '../../../bench/allreduce/allreduce-cpu.ts';
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
-import type { ScalingResult } from '../../../bench/allreduce/scaling.ts';
+import type { MemoryResult } from '../../../bench/chat/memory.ts';
 import type { SftResult } from '../../../bench/chat/sft.ts';
 import type { ControlPlaneResult } from '../../../bench/coordination/control-plane.ts';
 import type { GoodputResult } from '../../../bench/coordination/goodput.ts';
@@ -19,11 +19,10 @@ import type { CommandResult } from '../../../bench/inference/embeddings.ts';
 import type { ServingResult } from '../../../bench/inference/serving.ts';
 import type { FrozenPassResult } from '../../../bench/text/frozen-pass.ts';
 import type { AccuracyResult } from '../../../bench/text/text-accuracy.ts';
-import type { TextRun, TextStep } from '../../../bench/text/texts.ts';
 import type { ActionResult } from '../../../bench/video/action-detection.ts';
 import type { DecodingResult } from '../../../bench/video/decoding.ts';
 import type { Row } from '../markdown-table.ts';
-import { caseName, found, grouped, percent, seconds, twoDecimals } from './cells.ts';
+import { caseName, found, gigabytes, grouped, percent, seconds, twoDecimals } from './cells.ts';
 
 export interface Summary {
   readonly header: readonly string[];
@@ -83,14 +82,6 @@ const speed: Summary = {
       results.map(({ network, size, thawSeconds, peerSeconds }) =>
         timed(`${network} at ${size} px, whole job (wall time)`, thawSeconds, peerSeconds, 'PyTorch DDP'),
       ),
-    texts: (results: readonly (TextStep | TextRun)[]) =>
-      results.map((one) => {
-        const [what, thaw, torch] =
-          'epochs' in one
-            ? [`whole job of ${one.epochs} epochs`, one.thawProcessorSeconds, one.torchProcessorSeconds]
-            : ['one step', one.thaw.median / 1000, one.torch.median / 1000];
-        return timed(`distilgpt2, ${one.what}, ${what}`, thaw, torch, 'PyTorch DDP');
-      }),
     sft: (results: readonly SftResult[]) => [
       timed('SmolLM2-135M with LoRA, one step', ...sftMeans(results, 'stepSeconds'), 'TRL'),
     ],
@@ -139,14 +130,6 @@ const allreduce: Summary = {
         `${cost(other)} (${other})`,
       ]);
     },
-    scaling: (results: readonly ScalingResult[]) =>
-      results
-        .filter(({ hosts }) => hosts > 1)
-        .map(({ hosts, samplesPerSecond, bound }) => [
-          `Samples per second of a whole job on ${hosts} hosts`,
-          twoDecimals(samplesPerSecond),
-          `${twoDecimals(bound)} (bound)`,
-        ]),
     allreduce: (results: readonly AllreduceResult[]) =>
       Object.entries(transports).map(([wanted, name]) => {
         const own = results.filter(({ way }) => way === wanted);
@@ -211,6 +194,15 @@ const scale: Summary = {
         seconds(tableSeconds),
         `${seconds(folderSeconds)} (class folders)`,
       ]),
+    memory: (results: readonly (MemoryResult & { readonly name: string })[]) =>
+      results.map(({ name, isLimited, weightsBytes, trainerBytes, cpuSeconds }) => {
+        const job = `${name === 'adapters' ? 'LoRA' : 'Last block'} of a ${gigabytes(weightsBytes)} model`;
+        return [
+          `${job}${isLimited ? ' under a memory limit' : ''}: trainer's peak memory and CPU time`,
+          `${gigabytes(trainerBytes)}, ${seconds(cpuSeconds)}`,
+          '',
+        ];
+      }),
     serving: (results: readonly ServingResult[]) =>
       results
         .filter(({ atOnce }) => atOnce !== 8)

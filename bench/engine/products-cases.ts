@@ -1,12 +1,12 @@
-// The jobs of the `start` benchmark, with the inputs that the baseline needs for the same first step and prediction.
+// The jobs of the `products` benchmark.
 
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { writeImages } from '../images/synthetic-images.ts';
 
-export interface StartCase {
+export interface ProductsCase {
   readonly network: string;
   /** Model name on the Hugging Face Hub. */
   readonly model: string;
@@ -17,7 +17,7 @@ export interface StartCase {
   readonly batch: number;
 }
 
-export const startCases: readonly StartCase[] = [
+export const productsCases: readonly ProductsCase[] = [
   { network: 'mobilenetV2', model: 'timm/mobilenetv2_100.ra_in1k', kind: 'images', size: 96, batch: 128 },
   { network: 'resnet50', model: 'timm/resnet50.a1_in1k', kind: 'images', size: 224, batch: 32 },
   { network: 'vjepa2', model: 'facebook/vjepa2-vitl-fpc64-256', kind: 'clips', size: 112, batch: 4 },
@@ -31,13 +31,11 @@ interface Data {
   readonly task: string;
   readonly input: object;
   readonly source: string;
-  /** Files or texts, enough for at least one step. */
-  readonly samples: readonly string[];
 }
 
-/** Writes job.yaml, which trains for one epoch, and its data. Returns a step's samples, as files or texts. */
-export async function writeStartJob(folder: string, one: StartCase): Promise<readonly string[]> {
-  const { task, input, source, samples } = await dataOf(folder, one);
+/** Writes job.yaml, which trains for one epoch, and its data. */
+export async function writeProductsJob(folder: string, one: ProductsCase): Promise<void> {
+  const { task, input, source } = await dataOf(folder, one);
   const stage = { name: 'top', trainable: [one.kind === 'language' ? 'last(1)' : 'head/**'], epochs: 1 };
   const job = {
     task,
@@ -46,31 +44,26 @@ export async function writeStartJob(folder: string, one: StartCase): Promise<rea
     train: { microBatch: one.batch / 2, schedule: { stages: [stage] } },
   };
   await writeFile(path.join(folder, 'job.yaml'), JSON.stringify(job));
-  return samples.slice(0, one.batch);
 }
 
-async function dataOf(folder: string, { kind, size, batch, model }: StartCase): Promise<Data> {
+async function dataOf(folder: string, { kind, size, batch, model }: ProductsCase): Promise<Data> {
   if (kind === 'clips') return someClips(folder, { size, model });
   if (kind === 'images') {
-    const isDigits = size < 100;
-    const source = isDigits ? 'example:mnist-digits' : `file:${path.join(folder, 'images')}`;
-    const data = { task: 'imageClassification', input: { size }, source };
-    const root = isDigits ? await exampleRoot(data, model) : (await writeImages(source.slice(5), 2 * batch)).folder;
-    const names = (await readdir(root, { recursive: true })).filter((name) => /\.(png|jpg)$/.test(name));
-    return { ...data, samples: names.sort().map((name) => path.join(root, name)) };
+    if (size < 100) return { task: 'imageClassification', input: { size }, source: 'example:mnist-digits' };
+    await writeImages(path.join(folder, 'images'), 2 * batch);
+    return { task: 'imageClassification', input: { size }, source: 'file:images' };
   }
-  const samples = Array.from({ length: batch }, () => [sentence, sentence, sentence].join(' '));
   const rows = Array.from({ length: 10 * batch }, (_, i) => ({
-    text: `${i}. ${samples[0]}`,
+    text: `${i}. ${sentence} ${sentence} ${sentence}`,
     ...(kind === 'texts' && { label: i % 2 ? 'odd' : 'even' }),
   }));
   await writeFile(path.join(folder, 'texts.jsonl'), rows.map((row) => `${JSON.stringify(row)}\n`).join(''));
   const task = kind === 'texts' ? 'textClassification' : 'languageModeling';
-  return { task, input: { tokens: size }, source: 'file:texts.jsonl', samples };
+  return { task, input: { tokens: size }, source: 'file:texts.jsonl' };
 }
 
 /** Twelve clips of the example, as each takes seconds. */
-async function someClips(folder: string, { size, model }: Pick<StartCase, 'size' | 'model'>): Promise<Data> {
+async function someClips(folder: string, { size, model }: Pick<ProductsCase, 'size' | 'model'>): Promise<Data> {
   const data = { task: 'videoClassification', input: { size, frames: 8, framesPerSecond: 7.5 } };
   const root = await exampleRoot({ ...data, source: 'example:camera-moves' }, model);
   const lines = (await readFile(path.join(root, 'clips.csv'), 'utf8')).split('\n').slice(1, 13);
@@ -79,10 +72,10 @@ async function someClips(folder: string, { size, model }: Pick<StartCase, 'size'
     (file, i) => `${file},${i % 2 ? 'odd' : 'even'},${i < 8 ? 'train' : i < 10 ? 'validation' : 'test'}\n`,
   );
   await writeFile(path.join(folder, 'clips.csv'), `path,label,split\n${rows.join('')}`);
-  return { ...data, source: 'file:clips.csv', samples };
+  return { ...data, source: 'file:clips.csv' };
 }
 
-async function exampleRoot({ task, input, source }: Omit<Data, 'samples'>, model: string): Promise<string> {
+async function exampleRoot({ task, input, source }: Data, model: string): Promise<string> {
   const jobText = JSON.stringify({ task, model: { source: `hf:${model}`, input }, data: source });
   const places = { fileName: 'job.yaml', baseDir: '.', cacheDirectory: cacheDirectory(process.env) };
   return (await prepareJob({ jobText, ...places })).dataRoot;
