@@ -15,14 +15,17 @@ const concurrency = 2;
 const tasks = Object.fromEntries(taskNames.map((task) => [task, taskWorkload(task)]));
 const compiled = ['--set', 'trainers.compile=true'];
 
+function withModelFields(workload: Workload, fields: object): Workload {
+  return { ...workload, model: { ...workload.model, fields: { ...workload.model.fields, ...fields } } };
+}
+
 /**
  * Among millions of activations, rounding flips a ReLU or a max pooling, which changes VGG's gradient by more than the bound.
- * Its backward pass therefore gets fewer activations: small images, or only the last block if the input size is fixed.
+ * Its backward pass therefore gets fewer activations: small images, or the dense layers alone, which need 224 pixels.
  */
 function withFewerActivations(name: string, workload: Workload): Workload {
   if (name === 'VGG') return { ...workload, stages: [{ name: 'last', trainable: ['last(1)'], steps: 2 }] };
-  if (!name.startsWith('builtin:vgg')) return workload;
-  return { ...workload, model: { ...workload.model, fields: { ...workload.model.fields, input: { size: 32 } } } };
+  return name.startsWith('builtin:vgg') ? withModelFields(workload, { input: { size: 32 } }) : workload;
 }
 
 describe("compiled in float32, results equal those of TensorFlow's own kernels", () => {
@@ -31,6 +34,7 @@ describe("compiled in float32, results equal those of TensorFlow's own kernels",
     ...transformerWorkloads,
     ...imageWorkloads,
     DETR: detrWorkload,
+    'VGG convolutions': withModelFields(imageWorkloads.VGG as Workload, { cut: 'block5_pool', input: { size: 32 } }),
   })) {
     it(name, async (context) =>
       assert.ok((await deviationOf(context, withFewerActivations(name, workload), 'float32')).error < float32ErrorMax),
