@@ -16,7 +16,9 @@ import { specs, sweepSpec, trialSpecs } from './upgrade/jobs.ts';
 import { type Release, releaseOf } from './upgrade/release.ts';
 
 const commits =
-  process.argv.length > 2 ? process.argv.slice(2) : ['d6c2b690', 'caf7187', 'f1b0eacd', 'f0e2283d', '1f475663b'];
+  process.argv.length > 2
+    ? process.argv.slice(2)
+    : ['d6c2b690', 'caf7187', 'f1b0eacd', 'f0e2283d', '1f475663b', '4c32e5420'];
 const namespace = 'proof-upgrade';
 const today = ['--overlay', path.join(repositoryRoot, 'deploy', 'k8s', 'overlays', 'dev')];
 const secondsMax = 600;

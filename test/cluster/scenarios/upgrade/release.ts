@@ -29,7 +29,8 @@ export interface Release {
 
 const run = promisify(execFile);
 
-export async function releaseOf(commit: string): Promise<Release> {
+/** `env` has further variables for the release's commands. */
+export async function releaseOf(commit: string, env: NodeJS.ProcessEnv = {}): Promise<Release> {
   const checkout = path.join(tmpdir(), `thaw-release-${commit}`);
   if (!existsSync(path.join(checkout, 'thaw'))) {
     await mkdir(checkout, { recursive: true });
@@ -38,7 +39,7 @@ export async function releaseOf(commit: string): Promise<Release> {
   const folder = path.join(checkout, 'out', 'upgrade');
   await writeTinyJob(folder);
   const thaw: Release['thaw'] = async (...args) =>
-    (await run(path.join(checkout, 'thaw'), args, { cwd: folder, env: clusterEnvironment })).stdout;
+    (await run(path.join(checkout, 'thaw'), args, { cwd: folder, env: { ...clusterEnvironment, ...env } })).stdout;
   return {
     folder,
     hasSweeps: existsSync(path.join(checkout, 'deploy', 'k8s', 'cluster', 'finetunesweeps.crd.yaml')),
