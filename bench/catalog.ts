@@ -68,11 +68,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./detection/rcnn.ts')).benchRcnn,
       accumulates: true,
     },
-    forgetting: {
-      summary: 'Accuracy on an earlier task after fine-tuning',
-      options: { images: '24', sizes: '96', epochs: '6', passes: '3 (seeds)' },
-      load: async () => (await import('./images/forgetting.ts')).benchForgetting,
-    },
   },
   'Training speed': {
     'time-to-result': {
@@ -141,11 +136,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       summary: 'The WebAssembly engine vs. TensorFlow',
       options: { passes: '3' },
       load: async () => (await import('./engine/engines.ts')).benchEngines,
-    },
-    gpu: {
-      summary: 'Transfers and launches per step on a null CUDA driver',
-      options: { networks: 'resnet50,distilbert,smollm2,frozen-resnet50,vjepa2,keras', members: '1,2' },
-      load: async () => (await import('./engine/gpu.ts')).benchGpu,
     },
     'multi-gpu': {
       summary: 'Several simulated GPUs vs. one',

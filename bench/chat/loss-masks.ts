@@ -114,7 +114,14 @@ function compared(turns: readonly Turn[], ofTrl: EncodedConversation | null, spe
   }
 }
 
-export async function benchLossMasks(_: BenchmarkOptions, print: Print): Promise<object[]> {
+export interface LossMaskResult {
+  readonly template: string;
+  readonly replies: number;
+  readonly identical: number;
+  readonly differences: readonly string[];
+}
+
+export async function benchLossMasks(_: BenchmarkOptions, print: Print): Promise<LossMaskResult[]> {
   const python = await requirePython(trlPython());
   return inFolder(async (folder) => {
     const places = { cacheDirectory: cacheDirectory(process.env), hub: hubEnvironment(process.env) };
@@ -126,7 +133,7 @@ export async function benchLossMasks(_: BenchmarkOptions, print: Print): Promise
     const labels: Record<string, (EncodedConversation | null)[]> = JSON.parse(
       await readFile(path.join(folder, 'labels.json'), 'utf8'),
     );
-    const results: object[] = [];
+    const results: LossMaskResult[] = [];
     for (const { name, kind } of families) {
       const files = { tokenizer: path.join(folder, `${kind}.json`), config: path.join(folder, `${name}.config.json`) };
       const speaker = await openChatTokenizer(files);

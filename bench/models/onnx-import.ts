@@ -24,6 +24,13 @@ const tolerance = 1e-3;
 
 const lists = { 'held-out': { trains: true }, popular: { trains: false } };
 
+export interface ImportResult {
+  readonly name: string;
+  /** The number of models that also load without ONNX. */
+  readonly native: number;
+  readonly models: readonly { readonly model: string; readonly passes: boolean }[];
+}
+
 interface ModelList {
   /** Arguments of onnx_export.py, such as `timm:resnet18 dynamo open 64`. */
   readonly lines: readonly string[];
@@ -34,7 +41,7 @@ export async function benchOnnxImport(options: BenchmarkOptions, print: Print): 
   const engine = await createEngine({ kind: options.engine ?? 'tensorflow', threads: 1, gpus: 0 });
   const run = (list: ModelList) => inFolder((folder) => importAll(list, folder, engine, print), options.folder);
   if (options.networks) return run({ lines: options.networks.map(lineOf), trains: true });
-  const results: object[] = [];
+  const results: ImportResult[] = [];
   for (const [name, { trains }] of namedCases(lists, options.cases)) {
     const text = await readFile(path.join(import.meta.dirname, `${name}.txt`), 'utf8');
     const lines = text

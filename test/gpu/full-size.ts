@@ -8,7 +8,7 @@ import type { Fields } from '../support/fixtures/tiny-job.ts';
 import { taskWorkload, type Workload } from './workloads.ts';
 
 /** Steps of each workload. One epoch covers them at a batch of 128 images or texts, or 16 conversations. */
-export const fullSizeSteps = 6;
+const fullSizeSteps = 6;
 
 const pretrained = (name: string, fields: Fields = {}) => ({
   fields: { source: `hf:${name}`, ...fields },

@@ -31,12 +31,6 @@ export interface Call {
   readonly device: string;
   /** Whether TensorFlow compiled the graph in this call. */
   readonly isFirstRun: boolean;
-  /** CPU time of the calling thread since the previous call, without the recorder's own. */
-  readonly outsideMs: number;
-  /** CPU time of the calling thread in this call. */
-  readonly insideMs: number;
-  /** Wall time from the start of the process to the end of this call. */
-  readonly endMs: number;
   /** Counts since the end of the previous call. */
   readonly counters: Readonly<Record<string, readonly [calls: number, amount: number]>>;
   readonly error: string;

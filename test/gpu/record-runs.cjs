@@ -35,17 +35,11 @@ function placementReader(koffi, library) {
 function callWriter(koffi, library) {
   const driver = koffi.load('libcuda.so.1');
   const takeCounters = driver.func('const char *nullGpuTake()');
-  const threadMs = driver.func('double nullGpuThreadMs()');
   const message = library.func('const char *TF_Message(void *)');
   const file = openSync(path.join(process.env.NULL_GPU_RECORDS, `${process.pid}.jsonl`), 'a');
-  let returned = threadMs();
   return (name, status, run) => {
-    const entered = threadMs();
     const cpuOps = run();
     const call = {
-      insideMs: threadMs() - entered,
-      outsideMs: entered - returned,
-      endMs: performance.now(),
       name,
       device: process.env.CUDA_VISIBLE_DEVICES,
       counters: JSON.parse(takeCounters()),
@@ -54,7 +48,6 @@ function callWriter(koffi, library) {
       cpuOps: cpuOps ?? [],
     };
     writeSync(file, `${JSON.stringify(call)}\n`);
-    returned = threadMs();
   };
 }
 

@@ -3,21 +3,19 @@
 
 import type { Call } from './null-gpu.ts';
 
-/** The cost of one step, block or token. Times are in milliseconds; see `Call` for the CPU times. */
-export type Cost = ReturnType<typeof costOf>;
+/** The cost of one step, block or token. */
+export type Cost = ReturnType<typeof countsOf>;
 
 export interface Steps {
   /** Shards of this trainer. */
   readonly shards: number;
   /** Number of steps at the end of the job to examine. They must be in one epoch. */
   readonly steps: number;
-  /** Recognizes the gradient graph as the most frequent one, for jobs in which inference has more FLOPs. */
-  readonly isCheap?: boolean;
 }
 
-/** Each step is measured from its first micro-batch to that of the next step. */
-export function steadySteps(calls: readonly Call[], { shards, steps, isCheap }: Steps): Cost[] {
-  const runs = runsOfTopGraph(calls, (flops) => (isCheap ? Math.sign(flops) : flops)).slice(-shards * steps);
+/** Each step is measured from its first micro-batch to that of the next step. The gradient graph is the most frequent one. */
+export function steadySteps(calls: readonly Call[], { shards, steps }: Steps): Cost[] {
+  const runs = runsOfTopGraph(calls, Math.sign).slice(-shards * steps);
   const firstShards = runs.filter((_, index) => index % shards === 0);
   return steadyPeriods(calls, firstShards);
 }
@@ -42,22 +40,10 @@ export function countsOf(calls: readonly Pick<Call, 'counters'>[]) {
     uploads: up.count,
     downloadBytes: down.amount,
     downloads: down.count,
-    pageableBytes: total(calls, /^to .* pageable/).amount,
     launches: total(calls, /^(launch|memset|flops)/).count,
     flops: total(calls, /^flops/).amount,
-    /** Estimated memory traffic of all kernels except matmuls and convolutions. */
-    kernelBytes: total(calls, /^(launch|memset|copy on device)/).amount,
     /** Zero unless the driver is in timing mode. */
     busyMs: total(calls, /^busy ns/).amount / 1e6,
-  };
-}
-
-function costOf(previous: Call, calls: readonly Call[]) {
-  return {
-    ...countsOf(calls),
-    outsideMs: calls.reduce((sum, { outsideMs }) => sum + outsideMs, 0),
-    insideMs: calls.reduce((sum, { insideMs }) => sum + insideMs, 0),
-    wallMs: (calls.at(-1) ?? previous).endMs - previous.endMs,
   };
 }
 
@@ -68,16 +54,16 @@ function costOf(previous: Call, calls: readonly Call[]) {
 function steadyPeriods(calls: readonly Call[], marks: readonly Call[]): Cost[] {
   const periods = marks
     .slice(0, -1)
-    .map((mark, i) => ({ mark, own: calls.slice(calls.indexOf(mark) + 1, calls.indexOf(marks[i + 1] as Call) + 1) }))
-    .filter(({ own }) => !own.some(({ isFirstRun }) => isFirstRun));
-  const graphsOf = ({ own }: (typeof periods)[number]): string =>
+    .map((mark, i) => calls.slice(calls.indexOf(mark) + 1, calls.indexOf(marks[i + 1] as Call) + 1))
+    .filter((own) => !own.some(({ isFirstRun }) => isFirstRun));
+  const graphsOf = (own: readonly Call[]): string =>
     [...new Set(own.map(({ name }) => name))]
       .filter((name) => !/^(up|down)load$/.test(name))
       .sort()
       .join();
   const steady = topGroup(periods, graphsOf, () => 1);
   if (steady.length === 0) throw new Error(`no steady period between ${marks.length} runs`);
-  return steady.map(({ mark, own }) => costOf(mark, own));
+  return steady.map(countsOf);
 }
 
 function runsOfTopGraph(calls: readonly Call[], score: (flops: number) => number): Call[] {

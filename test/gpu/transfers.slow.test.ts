@@ -32,7 +32,7 @@ const allLayers = { trainable: ['**'], steps, batchNorm: 'train' };
 
 it('a single trainer copies only pixels to the GPU in each step, and no weights or gradients', async (context) => {
   const [calls = []] = await train(context, cnn, allLayers);
-  assertMoves(steadySteps(calls, { shards, steps, isCheap: true }), { up: shards * microBatch * imageBytes, down: 0 });
+  assertMoves(steadySteps(calls, { shards, steps }), { up: shards * microBatch * imageBytes, down: 0 });
 });
 
 it('in each step of a two-trainer job, gradients make one round trip between each GPU and the host', async (context) => {
@@ -40,7 +40,7 @@ it('in each step of a two-trainer job, gradients make one round trip between eac
   assert.equal(trainers.length, 2);
   for (const calls of trainers) {
     const up = 2 * microBatch * imageBytes + gradientBytes;
-    assertMoves(steadySteps(calls, { shards: 2, steps, isCheap: true }), { up, down: gradientBytes });
+    assertMoves(steadySteps(calls, { shards: 2, steps }), { up, down: gradientBytes });
   }
 });
 
@@ -50,7 +50,7 @@ it('the features of a frozen transformer stay on the GPU for the second epoch', 
   const workload = { ...vit, model: { ...vit.model, write: writeWideVit }, data: images(100) };
   const [calls = []] = await train(context, workload, { trainable: ['head/**'], epochs: 2, microBatch: 8 });
   assertMoves(steadyBlocks(calls), { up: blockSize * size ** 2 * 3, down: blockSize * hiddenSize * 4 });
-  assertMoves(steadySteps(calls, { shards, steps, isCheap: true }), { up: 0, down: 0 });
+  assertMoves(steadySteps(calls, { shards, steps }), { up: 0, down: 0 });
 });
 
 it('a language model keeps its dropout masks, weights and KV cache on the device', async (context) => {

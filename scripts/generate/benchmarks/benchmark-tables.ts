@@ -2,24 +2,19 @@
 // Each table is followed by the command that reproduces it and the machine it was measured on.
 
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
-import type { ProductsResult } from '../../../bench/engine/products.ts';
-import { meanOf } from '../../../bench/harness/statistics.ts';
-import type { ForgettingResult } from '../../../bench/images/forgetting.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
 import type { CopiesResult } from '../../../bench/video/copies.ts';
 import type { CopyAccuracyResult } from '../../../bench/video/copy-accuracy.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
-import { caseName, percent, rowsByGroup, twoDecimals } from './cells.ts';
-import { compiledHostsTable, precisionTable, rooflineTable } from './compile-tables.ts';
-import { gpuStepTable } from './gpu-tables.ts';
+import { rowsByGroup, twoDecimals } from './cells.ts';
 import { largeVideoTable, videoPlanTable } from './large-video-table.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
 import { monitoringTable } from './monitoring-table.ts';
+import { parity } from './parity-table.ts';
 import { qualityTable, unfreezingTable } from './quality-tables.ts';
+import { rooflineTable } from './roofline-table.ts';
 import { sourcesText, storedResults, versionsOf } from './stored-results.ts';
 import { type Summary, summaries } from './summary-tables.ts';
-
-const meanAndLowest = (values: readonly number[]): string[] => [percent(meanOf(values)), percent(Math.min(...values))];
 
 function each<Result>(header: readonly string[], row: (result: Result) => Row) {
   return (results: readonly Result[]): string => tableOf(header, results.map(row));
@@ -34,10 +29,7 @@ function linkCase({ hosts, trainersPerHost, topology }: LinkResult): string {
 const tables: Readonly<Record<string, (results: readonly never[]) => string>> = {
   quality: qualityTable,
   unfreezing: unfreezingTable,
-  gpu: gpuStepTable,
   roofline: rooflineTable,
-  precision: precisionTable,
-  'compiled-hosts': compiledHostsTable,
   'large-video': largeVideoTable,
   'video-plan': videoPlanTable,
   copies: each<CopiesResult>(['per clip', 'CPU time in extraction', 'in a LoRA epoch', 'stored'], (one) => [
@@ -56,19 +48,6 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   monitoring: monitoringTable,
   'multi-gpu': multiGpuTable,
   'local-steps': localStepsTable,
-  products: each<ProductsResult>(
-    [
-      'bfloat16 vs. float32',
-      'frozen prefix, time ratio',
-      'feature difference',
-      'gradients, time ratio',
-      'gradient difference',
-    ],
-    ({ network, frozen, gradients }) => [
-      network,
-      ...[frozen, gradients].flatMap(({ ratio, distance }) => [twoDecimals(ratio), `${(100 * distance).toFixed(1)}%`]),
-    ],
-  ),
   published: (results: readonly PublishedResult[]) =>
     tableOf(
       ['model', 'logit difference, 20 images', 'loss difference, 60 steps', 'frozen pass, ratio', 'step, ratio'],
@@ -79,19 +58,6 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
         const ratios = [training.frozenRatio, training.stepRatio].map(twoDecimals);
         return [[`\`${model}\``, logitDifference.toExponential(1), loss, ...ratios]];
       }),
-    ),
-  forgetting: (results: readonly ForgettingResult[]) =>
-    tableOf(
-      ['training method', 'new task accuracy', 'lowest', 'previous task accuracy afterwards', 'lowest'],
-      rowsByGroup(
-        results,
-        ({ way }) => caseName(way),
-        (name, all) => [
-          name,
-          ...meanAndLowest(all.map((one) => one.newAccuracy)),
-          ...meanAndLowest(all.map((one) => one.oldAfter)),
-        ],
-      ),
     ),
   'allreduce-links': (results: readonly LinkResult[]) =>
     tableOf(
@@ -112,13 +78,13 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
     ),
 };
 
-/** Returns every table with its marker name, such as `benchmark start`. */
+/** Returns every table with its marker name, such as `benchmark quality`. */
 export async function benchmarkTables(root: string): Promise<(readonly [string, string])[]> {
   const single = Object.entries(tables).map(async ([name, table]) => {
     const file = await storedResults(root, name);
     return [`benchmark ${name}`, `${table(file.results)}\n${sourcesText([file])}`] as const;
   });
-  const combined = Object.entries(summaries).map(
+  const combined = Object.entries({ ...summaries, parity }).map(
     async ([name, summary]) => [`benchmarks of ${name}`, await summaryText(root, summary)] as const,
   );
   return Promise.all([...single, ...combined]);

@@ -29,12 +29,6 @@ export function rowsByGroup<Result>(
   );
 }
 
-/** Display names for the case IDs in the result files. */
-const caseNames: Readonly<Record<string, string>> = {
-  full: 'full fine-tuning',
-  gradual: 'gradual unfreezing',
-  'the rule': 'gradual unfreezing with rollback',
-  'frozen for 10 s': 'paused for 10 s',
-};
+/** The display name of a case ID in a result file. */
 export const caseName = (id: string): string =>
-  caseNames[id] ?? id.replace(/frozen part/, 'frozen prefix').replace(/pictures/, 'images');
+  id.replace('frozen for', 'paused for').replace('frozen part', 'frozen prefix').replace('pictures', 'images');
