@@ -228,17 +228,6 @@ it('the LoRA stage is regularized more strongly on few clips, and guarded on all
   assert.deepEqual(await recipeOf(1000, ...own), [0.5, 2e-3, 0, 1, 'fail']);
 });
 
-it('the LoRA stage of a small dataset runs all its epochs, and is judged by loss', async () => {
-  const stoppingOf = async (clips: number, ...set: string[]) => {
-    const { stages, output } = (await prepare(clips, set)).job;
-    return [output.metric, stages[1]?.advanceOn?.mode, stages[1]?.advanceOn?.patience];
-  };
-  assert.deepEqual(await stoppingOf(1000), ['loss', 'min', 5]);
-  assert.deepEqual(await stoppingOf(1000, 'output.metric=accuracy'), ['accuracy', 'max', 5]);
-  assert.deepEqual(await stoppingOf(1000, 'defaults=5'), ['accuracy', 'max', 3]);
-  assert.deepEqual(await stoppingOf(20_000), ['accuracy', 'max', 3]);
-});
-
 it('a stage that would not fit in 24 GB gets activation checkpoints, whatever its trainers', async () => {
   const checkpointsWith = async (microBatch: number, ...set: string[]) =>
     (

@@ -62,23 +62,6 @@ export const fewClipsRate: StageRule = {
   }),
 };
 
-/** With fewer training clips, the default validation set is so small that the standard error of its accuracy is over three points. */
-const accuracyClipsMin = 2000;
-
-export const fewClipsSelection: StageRule = {
-  name: 'few-clips-selection',
-  since: 6,
-  when: 'a video job with `lp-lora` has fewer than 2,000 training clips',
-  sets: 'no early stopping in the LoRA stage, whose best epoch is selected by loss instead of accuracy',
-  why: "The noise in a small validation set's accuracy is as large as the stage's gain.",
-  apply: eachStage(({ advanceOn, length }, { spec, preset, trainSamples }, index) => {
-    const isSmall = preset === 'lp-lora' && index > 0 && hasClips(spec) && trainSamples < accuracyClipsMin;
-    if (!isSmall || !advanceOn || length.kind !== 'epochs') return null;
-    const metric = spec.output.metric ?? (advanceOn.metric === 'accuracy' ? 'loss' : advanceOn.metric);
-    return { advanceOn: stopOn({ metric, patience: length.epochs, baseline: 'previousStage' }) };
-  }),
-};
-
 export const loraClipping: StageRule = {
   name: 'lora-clipping',
   since: 6,

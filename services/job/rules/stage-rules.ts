@@ -8,7 +8,7 @@ import { defaultEpochs, defaultPreset } from '../schema/train.ts';
 import { fineTuningStage, nerStage } from './fine-tuning-stage.ts';
 import { largeDatasetRules } from './large-dataset.ts';
 import { probeLearningRate, trainsHeadFirst } from './linear-probe.ts';
-import { fewClipsRate, fewClipsSelection, loraClipping, loraHeadRate, loraStage } from './lora-preset.ts';
+import { fewClipsRate, loraClipping, loraHeadRate, loraStage } from './lora-preset.ts';
 import { presetStages } from './presets.ts';
 import type { ScheduleFacts, StageRule } from './stage-draft.ts';
 import { eachStage, halfEpochWarmup, resolveStage, stopOn } from './stage-draft.ts';
@@ -108,7 +108,6 @@ export const stageRules: readonly StageRule[] = [
   ...largeDatasetRules,
   loraHeadRate,
   fewClipsRate,
-  fewClipsSelection,
   subsetValidation,
 ];
 
