@@ -15,11 +15,11 @@ test('benchmark options are parsed into numbers and lists', () => {
 test('an unknown benchmark or invalid option is rejected with an error that names it', () => {
   const mistakes = {
     alreduce: /mean allreduce/,
-    'forgetting --psases 2': /--psases/,
-    'forgetting --megabits 2': /--megabits/,
-    'forgetting --passes': /--passes needs/,
-    'forgetting --sizes 96,x': /--sizes: /,
-    'forgetting vgg16': /"vgg16"/,
+    'time-to-result --psases 2': /--psases/,
+    'time-to-result --megabits 2': /--megabits/,
+    'time-to-result --epochs': /--epochs needs/,
+    'time-to-result --sizes 96,x': /--sizes: /,
+    'time-to-result vgg16': /"vgg16"/,
   };
   for (const [line, expected] of Object.entries(mistakes)) assert.throws(() => parseCommand(line.split(' ')), expected);
 });
