@@ -1,7 +1,12 @@
 // The first screen of the job dashboard: what the job is doing, how far it is, when it will end, what limits it, and
 // whether it learns. No query may be empty: a number's ends in a negative value that a mapping shows as text.
 
-import { BigValueTextMode, ReduceDataOptionsBuilder } from '@grafana/grafana-foundation-sdk/common';
+import {
+  BigValueTextMode,
+  ReduceDataOptionsBuilder,
+  ScaleDistribution,
+  ScaleDistributionConfigBuilder,
+} from '@grafana/grafana-foundation-sdk/common';
 import type { DashboardBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
 import { taskNames } from '@thaw/common/task-names.ts';
 import { type Bottleneck, operations, type Resource } from '@thaw/results/outlook.ts';
@@ -297,10 +302,14 @@ const charts = [
       title: 'Speed',
       unit: 'none',
       width: 8,
-      description: 'Samples per second in the current operation, over all trainers. 0 until it is measured.',
+      description:
+        'Samples per second in the current operation, over all trainers. 0 until it is measured. ' +
+        'The axis is logarithmic, because a head on cached features is hundreds of times as fast as other stages.',
     },
     { 'samples per second': `${speed} or vector(0)` },
-  ).min(0),
+  )
+    .min(0)
+    .scaleDistribution(new ScaleDistributionConfigBuilder().type(ScaleDistribution.Symlog).log(10)),
   stackedSeries(
     {
       title: 'Trainer time by resource',
