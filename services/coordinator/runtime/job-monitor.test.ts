@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
 import type { Resource } from '@thaw/results/outlook.ts';
@@ -17,6 +17,8 @@ interface Speed {
   /** Of each trainer. */
   readonly rowsPerSecond?: number;
   readonly spentOn?: Resource;
+  /** The features are cached, so the model does not run. */
+  readonly isCached?: boolean;
   readonly bucketProblem?: string;
 }
 
@@ -28,13 +30,18 @@ function aPass(replicas: number, changes: Partial<JobPlan> = {}, trainerSlots?: 
   const log = { info: () => undefined, warn: () => undefined };
   const ports = { clock: { wall: () => play.now, monotonic: () => play.now }, log, trainerSlots };
   let monitor = jobMonitor(play.state, ports as never);
-  const trainers = new Map<number, { rows: number; reported: number; seconds: Record<string, number> }>();
+  const trainers = new Map<
+    number,
+    { rows: number; computedRows: number; reported: number; seconds: Record<string, number> }
+  >();
   const ratios: number[] = [];
-  const second = (index: number, { rowsPerSecond = 2, spentOn = 'compute', bucketProblem = '' }: Speed): void => {
+  const second = (index: number, speed: Speed): void => {
+    const { rowsPerSecond = 2, spentOn = 'compute', bucketProblem = '', isCached } = speed;
     const [from, revision] = [incarnationOf(index), play.state.directive?.revision ?? 0];
-    const own = trainers.get(index) ?? { rows: 0, reported: 0, seconds: {} };
+    const own = trainers.get(index) ?? { rows: 0, computedRows: 0, reported: 0, seconds: {} };
     trainers.set(index, own);
     own.rows += rowsPerSecond;
+    if (!isCached) own.computedRows += rowsPerSecond;
     own.seconds[spentOn] = (own.seconds[spentOn] ?? 0) + 1;
     const finished =
       own.rows - own.reported >= chunkRows ? (chunksFor(play.state, from)?.chunks?.slice(0, 1) ?? []) : [];
@@ -44,8 +51,15 @@ function aPass(replicas: number, changes: Partial<JobPlan> = {}, trainerSlots?: 
       from,
       extracted: { revision, finished, capacity: 2, room: 'job', features: null, scores: [] },
     });
-    const { rows, reported, seconds } = own;
-    const usage = { revision, rows, chunkRows, unreportedRows: rows - reported, resourceSeconds: { ...seconds } };
+    const { rows, computedRows, reported, seconds } = own;
+    const usage = {
+      revision,
+      rows,
+      computedRows,
+      chunkRows,
+      unreportedRows: rows - reported,
+      resourceSeconds: { ...seconds },
+    };
     const heartbeat = { phase: 'features', step: 0, done: rows, total: rows, metrics: {}, bucketProblem, usage };
     monitor.observe(play.state, from, { heartbeat } as never);
   };
@@ -109,6 +123,31 @@ it('the time left follows the chosen depth at once, and ignores the time that sc
   assertAbout(progress().remainingSeconds, whole / 2);
   for (let second = 1; second < 70; second++)
     assertAbout(run(1, { rowsPerSecond: 4 }).remainingSeconds, whole / 2 - second);
+});
+
+describe('a pass over cached features leaves the estimate of an unfrozen stage', () => {
+  // The pass takes 1000 s. The second stage takes 960 s, if a row's computation takes the planned 0.25 s.
+  const times = {
+    ...usualTimes,
+    stages: [...usualTimes.stages, { passSeconds: 0, shardSeconds: 15 }],
+    rowSeconds: 0.25,
+  };
+  const aStagedPass = () => aPass(1, { stages: [aStage(), aStage({ name: 'blocks' })], usualTimes: times });
+  const copying = { spentOn: 'decoding', isCached: true } as const;
+
+  it('at the planned speed, if the model has not run', () => {
+    const { run } = aStagedPass();
+    run(99, copying);
+    run(1, { isCached: true });
+    assertAbout(run(10, copying).remainingSeconds, 890 + 960);
+  });
+
+  it('at the measured speed, if the model has run before', () => {
+    const { run } = aStagedPass();
+    assertAbout(run(100).remainingSeconds, 900 + 2 * 960);
+    run(100, { isCached: true, spentOn: 'cache' });
+    assertAbout(run(100, copying).remainingSeconds, 700 + 2 * 960);
+  });
 });
 
 it('the progress percentage rises smoothly through scaling, trainer loss, an outage and a failover', () => {

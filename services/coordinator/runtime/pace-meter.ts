@@ -56,7 +56,7 @@ export function paceMeter(): PaceMeter {
     if (trainers !== group.trainers) group = { trainers, since: now };
     const rate = passRate(ofMembers(state));
     if (!rate) return;
-    pass = rate;
+    pass = { ...rate, computeSecondsPerRow: rate.computeSecondsPerRow || pass.computeSecondsPerRow };
     if (rate.ageSeconds >= comparedSecondsMin && rate.ageSeconds <= (now - group.since) / 1000)
       ratesByTrainers.set(trainers, trainers * rate.rowsPerSecond);
   };

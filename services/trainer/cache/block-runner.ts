@@ -54,7 +54,9 @@ export function blockRunner(options: RunnerOptions, keep: (entries: readonly Ent
         store.write(passed, entriesOf(block, asStored(rows, passed), options));
       }
       if (level) addComputed(counts, route.from?.name ?? inputLevelName, block.present.filter(Boolean).length);
-      board.tick(options.isRecomputing ? 0 : block.refs.length);
+      const prepared = options.isRecomputing ? 0 : block.refs.length;
+      if (level && !route.from) board.set({ computed: board.get('computed') + prepared });
+      board.tick(prepared);
       keep(entriesOf(block, asStored(boundary as Float32Array, level), options));
     };
   };

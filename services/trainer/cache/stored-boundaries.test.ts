@@ -14,6 +14,14 @@ test('feature computation starts from the deepest layer whose output is cached',
   assert.deepEqual(Object.fromEntries(counts.computed), { pixels: 5, early: 2 });
 });
 
+test('only samples that run through all frozen layers count toward the speed of the model', async (context) => {
+  const { atPixels, atEarly, atLate, board } = (await aMachine(context)).aTrainer();
+  await atPixels.fill(0, 1, 2);
+  await atEarly.fill(0, 1);
+  await atLate.fill(0, 1, 2);
+  assert.deepEqual([board.get('prepared'), board.get('computed')], [8, 3]);
+});
+
 test("a sample's file is not prefetched if an intermediate layer's output for that sample is cached", async (context) => {
   const { atEarly, atLate, loaded } = (await aMachine(context)).aTrainer();
   await atEarly.fill(0, 1);

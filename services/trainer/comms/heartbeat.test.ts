@@ -23,10 +23,10 @@ test("a heartbeat contains the trainer's progress metrics, with accuracy only if
   };
   board.enter('exchange');
   board.set({ ...metrics, loss: 0.5, accuracy: 0 });
-  board.set({ prepared: 40, reported: 16, chunkRows: 8 });
+  board.set({ prepared: 40, computed: 30, reported: 16, chunkRows: 8 });
   const resourceSeconds = { idle: 1, compute: 2, bucket: 3, decoding: 4, cache: 5, recomputation: 0, exchange: 6 };
   const facts = { waitingFor: 'trainer-1', bucketProblem: null, revision: 7, resourceSeconds };
-  const usage = { revision: 7, resourceSeconds, rows: 40, unreportedRows: 24, chunkRows: 8 };
+  const usage = { revision: 7, resourceSeconds, rows: 40, computedRows: 30, unreportedRows: 24, chunkRows: 8 };
   const told = { ...metrics, usage, phase: 'exchange', phaseSeconds: 1.5, waitingFor: 'trainer-1', activitySeconds };
   assert.deepEqual(heartbeat(board, facts), {
     ...told,

@@ -43,6 +43,7 @@ export function heartbeat(board: ProgressBoard, { waitingFor, bucketProblem, rev
       revision,
       resourceSeconds,
       rows: board.get('prepared'),
+      computedRows: board.get('computed'),
       unreportedRows: board.get('prepared') - board.get('reported'),
       chunkRows: board.get('chunkRows'),
     },

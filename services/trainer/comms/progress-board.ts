@@ -53,8 +53,9 @@ const metricFields = [
   // Progress of the current phase, out of `total`.
   'done',
   'total',
-  // Cumulative number of samples processed during feature extraction.
+  // Cumulative number of samples processed during feature extraction, and those that ran through all frozen layers.
   'prepared',
+  'computed',
   // In the extraction pass: the value of `prepared` up to which chunks are reported, and the mean rows of a chunk.
   'reported',
   'chunkRows',

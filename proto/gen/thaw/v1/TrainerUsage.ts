@@ -8,6 +8,7 @@ export interface TrainerUsage {
   'rows'?: (number | string);
   'unreportedRows'?: (number | string);
   'chunkRows'?: (number | string);
+  'computedRows'?: (number | string);
 }
 
 export interface TrainerUsage__Output {
@@ -16,4 +17,5 @@ export interface TrainerUsage__Output {
   'rows': (number);
   'unreportedRows': (number);
   'chunkRows': (number);
+  'computedRows': (number);
 }

@@ -32,6 +32,7 @@ export const noPace: Pace = {
 interface Reading extends Pick<Heartbeat__Output, 'step' | 'stepSeconds' | 'generation' | 'phase'> {
   readonly clock: number;
   readonly rows: number;
+  readonly computedRows: number;
   readonly seconds: Readonly<Record<string, number>>;
 }
 
@@ -50,10 +51,11 @@ export function nextHistory(before: History | undefined, beat: Heartbeat__Output
   const { recent, advances } = before ?? { recent: [], advances: [] };
   const { usage, step, stepSeconds, generation, phase, bucketProblem } = beat;
   if (!usage) return { recent, advances };
-  const { rows, resourceSeconds: seconds } = usage;
+  const { rows, computedRows, resourceSeconds: seconds } = usage;
   const reading: Reading = {
     clock: sumOf(Object.values(seconds)),
     rows,
+    computedRows,
     seconds,
     step,
     stepSeconds,
@@ -79,15 +81,17 @@ export function passRate(histories: readonly History[]): PassRate | null {
   const spans = histories.flatMap(({ advances, recent }) => {
     const [first, last] = [advances[0], advances.at(-1)];
     if (!first || !last || last.clock <= first.clock) return [];
-    const [rows, compute] = [last.rows - first.rows, spent(first, last, 'compute')];
-    return [
-      { rows, compute, rate: rows / (last.clock - first.clock), age: (recent.at(-1) ?? last).clock - first.clock },
-    ];
+    const [rows, computed] = [last.rows - first.rows, last.computedRows - first.computedRows];
+    const age = (recent.at(-1) ?? last).clock - first.clock;
+    return [{ rows, computed, compute: spent(first, last, 'compute'), rate: rows / (last.clock - first.clock), age }];
   });
   if (spans.length === 0) return null;
+  // A pass over cached features does not show the speed of the model.
+  const computing = spans.filter(({ rows, computed }) => computed >= rows / 2);
+  const computedRows = sumOf(computing.map(({ computed }) => computed));
   return {
     rowsPerSecond: sumOf(spans.map(({ rate }) => rate)) / spans.length,
-    computeSecondsPerRow: sumOf(spans.map(({ compute }) => compute)) / sumOf(spans.map(({ rows }) => rows)),
+    computeSecondsPerRow: computedRows && sumOf(computing.map(({ compute }) => compute)) / computedRows,
     ageSeconds: Math.max(...spans.map(({ age }) => age)),
   };
 }
