@@ -37,7 +37,7 @@ export function panelProcessor(grafana) {
 
 function fieldOptions() {
   const standard = ['color', 'decimals', 'links', 'mappings', 'max', 'min', 'noValue', 'thresholds', 'unit'];
-  const custom = ['fillOpacity', 'hideFrom', 'minWidth', 'showPoints', 'stacking'];
+  const custom = ['fillOpacity', 'hideFrom', 'minWidth', 'scaleDistribution', 'showPoints', 'stacking'];
   const behavior = { process: (value) => value, shouldApply: ({ type }) => type !== 'time' };
   return [
     ...standard.map((path) => ({ ...behavior, id: path, path })),
