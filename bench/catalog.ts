@@ -41,6 +41,13 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./quality/unfreezing.ts')).benchUnfreezing,
       accumulates: true,
     },
+    'lora-recipe': {
+      summary: 'Variants of the default LoRA stage, in PyTorch',
+      note: 'Takes 50 minutes of CPU time. Results accumulate.',
+      options: { datasets: 'words,workouts', methods: 'all, such as default,rank-64,mlp' },
+      load: async () => (await import('./quality/lora-recipe.ts')).benchLoraRecipe,
+      accumulates: true,
+    },
     'local-steps': {
       summary: 'Test metrics with local steps vs. without',
       note: 'Takes four hours of CPU time. Results accumulate.',

@@ -7,6 +7,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { cacheDirectory } from '../../services/setup/locations.mjs';
 import type { Python } from '../../test/support/python.ts';
+import { UsageError } from '../harness/benchmark.ts';
 import { runPeer } from '../harness/peer.ts';
 
 const execute = promisify(execFile);
@@ -223,6 +224,16 @@ export const newDomainDatasets: readonly LargerDataset[] = [
   { ...lipReading, name: 'words', title: 'MIRACL-VC1 words' },
   { ...lipReading, name: 'phrases', title: 'MIRACL-VC1 phrases', isHeldOut: true },
 ];
+
+export const allDatasets: readonly (Dataset | DatasetSource)[] = [...datasets, ...newDomainDatasets];
+
+export function datasetNamed(wanted: string): Dataset | DatasetSource {
+  const dataset = allDatasets.find(({ name }) => name === wanted);
+  if (dataset) return dataset;
+  throw new UsageError(
+    `unknown dataset "${wanted}"; expected one of: ${allDatasets.map(({ name }) => name).join(', ')}`,
+  );
+}
 
 export interface LargerDataset extends DatasetSource {
   readonly title: string;

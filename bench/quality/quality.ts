@@ -13,11 +13,11 @@ import { resultFiles } from '@thaw/results/result-files.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import type { Python } from '../../test/support/python.ts';
 import { videoPython, visionPython } from '../../test/support/torch.ts';
-import { type BenchmarkOptions, inFolder, type Print, UsageError } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { readResults, saveResult } from '../harness/result-file.ts';
 import { timedCommand } from '../harness/thaw-run.ts';
-import { type Dataset, type DatasetSource, datasets, fetchDataset, newDomainDatasets, recipes } from './datasets.ts';
+import { allDatasets, type Dataset, type DatasetSource, datasetNamed, fetchDataset, recipes } from './datasets.ts';
 import { newDomainAccuracy, newDomainMethods } from './new-domain.ts';
 
 type Scores = Readonly<Record<string, number>>;
@@ -100,16 +100,6 @@ async function benchNewDomain(
     print(`${dataset.name}, ${method}: ${JSON.stringify(runs)}`);
     await saveResult<QualityResult>('quality', { dataset: dataset.name, method, runs }, ['dataset', 'method']);
   }
-}
-
-const allDatasets: readonly (Dataset | DatasetSource)[] = [...datasets, ...newDomainDatasets];
-
-function datasetNamed(wanted: string): Dataset | DatasetSource {
-  const dataset = allDatasets.find(({ name }) => name === wanted);
-  if (dataset) return dataset;
-  throw new UsageError(
-    `unknown dataset "${wanted}"; expected one of: ${allDatasets.map(({ name }) => name).join(', ')}`,
-  );
 }
 
 /**

@@ -19,7 +19,9 @@ const benchmarkPage = 'docs/benchmarks.md';
 
 /** Returns the path and updated text of each page that has generated tables. */
 export async function docTables(root: string): Promise<[string, string][]> {
-  const docs = (await readdir(path.join(root, 'docs'))).filter((name) => name.endsWith('.md')).sort();
+  const docs = (await readdir(path.join(root, 'docs'), { recursive: true }))
+    .filter((name) => name.endsWith('.md'))
+    .sort();
   const names = ['README.md', ...docs.map((name) => `docs/${name}`)];
   const pages = await Promise.all(names.map((name) => readFile(path.join(root, name), 'utf8')));
   const tables = new Map<string, string>([

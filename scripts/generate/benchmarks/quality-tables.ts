@@ -1,6 +1,6 @@
-// Tables of the quality benchmark.
+// Tables of the benchmarks in bench/quality.
 
-import { meanOf } from '../../../bench/harness/statistics.ts';
+import { meanOf, percentage } from '../../../bench/harness/statistics.ts';
 import {
   datasets,
   type LargerDataset,
@@ -8,10 +8,12 @@ import {
   newDomainDatasets,
   recipes,
 } from '../../../bench/quality/datasets.ts';
+import { type LoraRecipeResult, recipeCases, recipeVariants } from '../../../bench/quality/lora-recipe.ts';
 import { newDomainMethods } from '../../../bench/quality/new-domain.ts';
 import { type QualityResult, videoBackbones } from '../../../bench/quality/quality.ts';
 import type { UnfreezingResult } from '../../../bench/quality/unfreezing.ts';
 import { tableOf } from '../markdown-table.ts';
+import { found } from './cells.ts';
 import { versionsOf } from './stored-results.ts';
 
 /** The mean of a metric over the seeds, in percent. */
@@ -92,4 +94,24 @@ export function unfreezingTable(results: readonly UnfreezingResult[]): string {
     ];
   });
   return tableOf(['dataset', ...Object.values(unfreezingMethods), "probe's CPU time", "default's CPU time"], rows);
+}
+
+/** Each cell is the accuracy and the loss on the held-out clips. */
+export function loraRecipeTable(results: readonly LoraRecipeResult[]): string {
+  const resultsOf = (wanted: string) =>
+    Object.keys(recipeCases).map((name) =>
+      found(results, ({ dataset, method }) => dataset === name && method === wanted),
+    );
+  const cell = ({ accuracy, loss }: LoraRecipeResult['lora']) => `${percentage(accuracy)}% / ${loss.toFixed(2)}`;
+  const defaults = resultsOf('default');
+  return tableOf(
+    ['variant', ...defaults.map(({ dataset, clips }) => `${dataset}, ${clips} clips`)],
+    [
+      ['head only', ...defaults.map(({ head }) => cell(head))],
+      ...Object.entries(recipeVariants).map(([name, { title }]) => [
+        title,
+        ...resultsOf(name).map(({ lora }) => cell(lora)),
+      ]),
+    ],
+  );
 }
