@@ -7,7 +7,6 @@ import { copyPrograms } from '../services/setup/copy-programs.mjs';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 import { compiledPrograms } from '../services/setup/programs.mjs';
 import { packagesAreInstalled, rememberPackages, setUpCheckout } from '../services/setup/set-up.mjs';
-import { compileApi } from './compile-api.mjs';
 
 const heedNohup = readFileSync(path.join(repositoryRoot, 'services', 'setup', 'heed-nohup.sh'), 'utf8');
 /**
@@ -36,4 +35,6 @@ await setUpCheckout();
 const { folder, names } = compiledPrograms();
 const copied = copyPrograms(folder, repositoryRoot, names);
 writeFileSync(path.join(dist, 'thaw.cjs'), commandText(path.relative('dist', copied)), { mode: 0o755 });
+// A fresh clone has esbuild only after the setup.
+const { compileApi } = await import('./compile-api.mjs');
 await compileApi(dist);
