@@ -1,5 +1,5 @@
-// Varies one setting of the default LoRA stage at a time, in a PyTorch version of the recipe that is small enough for a
-// CPU. Each result is saved when it is measured.
+// Compares variants of the default LoRA stage, in a PyTorch version of the recipe that is small enough for a CPU.
+// Each result is saved when it is measured.
 
 import path from 'node:path';
 import { videoPython } from '../../test/support/torch.ts';

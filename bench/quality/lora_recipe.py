@@ -46,6 +46,7 @@ def view(video, augment):
 
 
 def add_lora(layer):
+    """Alpha is twice the rank, as in Thaw."""
     rank = options['rank']
     if isinstance(layer, nn.Conv3d):
         down = nn.Conv3d(layer.in_channels, rank, layer.kernel_size, layer.stride, bias=False)
