@@ -20,11 +20,14 @@ function withModelFields(workload: Workload, fields: object): Workload {
 }
 
 /**
- * Among millions of activations, rounding flips a ReLU or a max pooling, which changes VGG's gradient by more than the bound.
- * Its backward pass therefore gets fewer activations: small images, or the dense layers alone, which need 224 pixels.
+ * Among millions of activations, rounding flips a ReLU or a max pooling, which changes a gradient by more than the bound.
+ * These models' backward passes therefore get fewer activations. VGG gets small images, or trains only the dense layers,
+ * which need 224 pixels. InceptionV3 needs 75 pixels, so it trains its 11 mixed blocks without the stem.
  */
 function withFewerActivations(name: string, workload: Workload): Workload {
-  if (name === 'VGG') return { ...workload, stages: [{ name: 'last', trainable: ['last(1)'], steps: 2 }] };
+  const last = (blocks: number) => ({ name: 'last', trainable: [`last(${blocks})`], steps: 2 });
+  if (name === 'VGG') return { ...workload, stages: [last(1)] };
+  if (name === 'builtin:inceptionV3') return { ...workload, stages: [last(11)] };
   return name.startsWith('builtin:vgg') ? withModelFields(workload, { input: { size: 32 } }) : workload;
 }
 
