@@ -22,8 +22,8 @@ export function changedFiles(since) {
 }
 
 /**
- * Tests that import a changed source. End-to-end tests and the slow ones in test/ are only counted, in `left`, unless
- * they changed too.
+ * Tests that import a changed source. End-to-end tests and the slow and extended ones in test/ are only counted, in
+ * `left`, unless they changed too.
  * @template {{ readonly in: string }} Test
  * @param {ReadonlySet<string>} changed
  * @param {readonly Test[]} tests
@@ -35,7 +35,8 @@ export function affectedTests(changed, tests, { outputs }) {
   let left = 0;
   for (const test of tests) {
     const sources = sourcesOf(test.in, outputs);
-    if ((sources.has(startsRuns) || /^test\/.*\.slow\.test\.ts$/.test(test.in)) && !changed.has(test.in)) left++;
+    const isLong = sources.has(startsRuns) || /^test\/.*\.(slow|extended)\.test\.ts$/.test(test.in);
+    if (isLong && !changed.has(test.in)) left++;
     else if (isAffected(sources, changed)) reached.push(test);
   }
   return { reached, left };

@@ -50,7 +50,7 @@ for (const file of processes) console.log(`${file}.mjs`);
 async function chosen() {
   const metafile = await compileModules(tests, path.join(directory, 'each'));
   const { reached, left } = affectedTests(changedFiles(since), tests, metafile);
-  const others = `${left} slow or end-to-end files are left to \`npm run test:slow\``;
+  const others = `${left} slow or end-to-end files are left to \`npm run test:all\``;
   console.error(`${reached.length} of ${tests.length} test files are affected by changes since ${since}; ${others}`);
   return reached;
 }

@@ -1,5 +1,5 @@
-// Language modeling through the CLI, from a folder of texts to generation. texts.slow.test.ts covers the other text
-// tasks.
+// Language modeling through the CLI, from a folder of texts to generation. texts.extended.test.ts covers the other
+// text tasks.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
