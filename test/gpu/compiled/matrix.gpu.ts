@@ -22,7 +22,7 @@ function withModelFields(workload: Workload, fields: object): Workload {
 /**
  * Among millions of activations, rounding flips a ReLU or a max pooling, which changes a gradient by more than the bound.
  * These models' backward passes therefore get fewer activations. VGG gets small images, or trains only the dense layers,
- * which need 224 pixels. InceptionV3 needs 75 pixels, so it trains its 11 mixed blocks without the stem.
+ * which need 224 pixels. InceptionV3 does not accept such small images, so it trains only its 11 mixed blocks.
  */
 function withFewerActivations(name: string, workload: Workload): Workload {
   const last = (blocks: number) => ({ name: 'last', trainable: [`last(${blocks})`], steps: 2 });
