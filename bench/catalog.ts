@@ -21,12 +21,12 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       summary: 'Default settings vs. standard recipes on public data',
       note:
         'Results accumulate. An hf: method is logistic regression on that model.\n' +
-        'The methods of words and phrases are thaw, head, staged, cnn and cnn-flips.',
+        'The lip-reading methods are thaw, head, staged, cnn and cnn-flips.',
       options: {
         datasets: 'banking,raccoons (default: all)',
         methods: 'thaw,recipe (also: hf:OWNER/NAME)',
-        passes: '3 (seeds; 1 for words and phrases)',
-        folder: 'PATH (keeps the cache of words and phrases)',
+        passes: '3 (seeds; 1 for lip reading)',
+        folder: 'PATH (keeps the cache of the lip-reading jobs)',
       },
       load: async () => (await import('./quality/quality.ts')).benchQuality,
       accumulates: true,
@@ -43,9 +43,20 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     'lora-recipe': {
       summary: 'Variants of the default LoRA stage, in PyTorch',
-      note: 'Takes 50 minutes of CPU time. Results accumulate.',
-      options: { datasets: 'words,workouts', methods: 'all, such as default,rank-64,mlp' },
+      note: 'Takes five hours of CPU time. Results accumulate.',
+      options: {
+        datasets: 'grid,workouts',
+        methods: 'all, such as base,no-crops,24-upper',
+        folder: 'PATH (keeps the features)',
+      },
       load: async () => (await import('./quality/lora-recipe.ts')).benchLoraRecipe,
+      accumulates: true,
+    },
+    'video-lora': {
+      summary: 'The LoRA stage on GRID: restarts, local steps and bfloat16',
+      note: 'Takes three hours of CPU time. Results accumulate.',
+      options: { methods: 'all, such as shallow,five-times,deep', folder: 'PATH (keeps the cache and stopped runs)' },
+      load: async () => (await import('./quality/video-lora.ts')).benchVideoLora,
       accumulates: true,
     },
     'local-steps': {

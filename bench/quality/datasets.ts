@@ -221,6 +221,14 @@ const lipReading = {
 
 /** Videos that are unlike the backbone's training data, and enough of them for the default schedule to unfreeze. */
 export const newDomainDatasets: readonly LargerDataset[] = [
+  {
+    name: 'grid',
+    title: 'GRID words',
+    repository: 'TVR28/LipNet',
+    commit: '7cdd534e95aa989d9ce61c8739c64563bc496d01',
+    paths: ['data/s1', 'data/alignments/s1'],
+    data: 'data',
+  },
   { ...lipReading, name: 'words', title: 'MIRACL-VC1 words' },
   { ...lipReading, name: 'phrases', title: 'MIRACL-VC1 phrases', isHeldOut: true },
 ];

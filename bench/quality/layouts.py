@@ -216,6 +216,12 @@ def workouts():
             shutil.copy(clip, target(split, label, clip.name))
 
 
+def all_workouts():
+    for clip in source.rglob('*.avi'):
+        label, group = re.match(r'v_(\w+)_g(\d+)_', clip.name).groups()
+        shutil.copy(clip, target('test' if int(group) <= 7 else 'valid' if int(group) <= 9 else 'train', label, clip.name))
+
+
 def dark():
     # The clips of a class come from only two to four recordings, so the validation set shares them with the training set.
     folder = source / 'Ass2_HAR/data'
@@ -250,6 +256,19 @@ def words():
 
 def phrases():
     lips('phrase')
+
+
+def grid():
+    # The first three words of each sentence. A clip has the eight frames around the word's middle, so its length is no clue.
+    import av
+    for split, video in divide(shuffled(sorted(source.glob('data/s1/*.mpg'))), train=700, valid=100, test=200):
+        lines = map(str.split, (source / f'data/alignments/s1/{video.stem}.align').read_text().splitlines())
+        spoken = [(max(0, (int(start) + int(end)) // 2000 - 4), word) for start, end, word in lines if word not in ('sil', 'sp')][:3]
+        with av.open(str(video)) as container:
+            frames = list(container.decode(video=0))
+        for first, word in spoken:
+            for number, frame in enumerate(frames[first:first + 8]):
+                frame.to_image().crop((112, 184, 208, 248)).save(target(split, word, video.stem, f'{number}.jpg'), quality=95)
 
 
 def raccoons():

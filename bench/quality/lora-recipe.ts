@@ -6,7 +6,8 @@ import { videoPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 import { readResults, saveResult } from '../harness/result-file.ts';
-import { datasetNamed, fetchDataset } from './datasets.ts';
+import { type DatasetSource, datasetNamed, fetchDataset } from './datasets.ts';
+import { baseRecipe, type RecipeSettings, recipeTrials } from './lora-trials.ts';
 
 interface Scores {
   readonly accuracy: number;
@@ -18,56 +19,45 @@ interface Measurement {
   readonly clips: number;
   readonly head: Scores;
   readonly lora: Scores;
+  /** The mean training loss in each twelfth of the LoRA stage. */
+  readonly trainLosses: readonly number[];
+  /** The CPU time of the LoRA stage's steps. */
+  readonly cpuSeconds: number;
 }
 
 export interface LoraRecipeResult extends Measurement {
   readonly dataset: string;
   readonly method: string;
+  readonly settings: RecipeSettings;
 }
 
-/** `group` matches the speaker or recording in a clip's name. */
-export const recipeCases = {
-  words: { group: '^[FM]\\d+', size: 32, pooling: 'motion', headEpochs: 10 },
-  workouts: { group: '_g\\d+_', size: 64, pooling: 'mean', headEpochs: 50 },
-};
-
-/** The defaults for fewer than 10,000 clips. In transformers, `proj` is both the patch embedding and attention's output. */
-const defaults = {
-  rank: 16,
-  targets: ['proj', 'query', 'key', 'value'],
-  rateFactor: 0.5,
-  weightDecay: 0,
-  epochs: 5,
-  areaMin: 0.5,
-  flips: false,
-};
-
-export const recipeVariants: Readonly<Record<string, { readonly title: string } & Partial<typeof defaults>>> = {
-  default: { title: 'default' },
-  'rank-4': { title: 'rank 4', rank: 4 },
-  'rank-64': { title: 'rank 64', rank: 64 },
-  'query-value': { title: 'only queries and values', targets: ['query', 'value'] },
-  mlp: { title: 'also the MLPs', targets: [...defaults.targets, 'fc1', 'fc2'] },
-  decay: { title: 'weight decay 1', weightDecay: 1 },
-  'epochs-10': { title: '10 epochs', epochs: 10 },
-  'many-clips': { title: 'rates and crops of large datasets', rateFactor: 1, areaMin: 0.7 },
-  flips: { title: 'flips', flips: true },
-};
+/** `group` matches the sentence or recording in a clip's name. */
+const recipeCases = {
+  grid: { source: datasetNamed('grid'), group: '.+', size: 32, pooling: 'ordered' },
+  workouts: {
+    source: { ...datasetNamed('workouts'), name: 'all_workouts' },
+    group: '_g\\d+_',
+    size: 64,
+    pooling: 'mean',
+  },
+} satisfies Record<keyof typeof recipeTrials, { source: DatasetSource; group: string; size: number; pooling: string }>;
 
 export async function benchLoraRecipe(options: BenchmarkOptions, print: Print): Promise<LoraRecipeResult[]> {
   const python = await requirePython(videoPython());
   await inFolder(async (scratch) => {
-    for (const [dataset, settings] of namedCases(recipeCases, options.datasets)) {
-      const source = datasetNamed(dataset);
+    for (const [dataset, { source, ...input }] of namedCases(recipeCases, options.datasets)) {
       const data = path.join(await fetchDataset(source, python), source.data);
-      const files = { data, frames: path.join(scratch, `${dataset}.pt`) };
-      for (const [method, variant] of namedCases(recipeVariants, options.methods)) {
-        const given = { ...files, ...settings, ...defaults, ...variant };
-        const measured = await runPeer<Measurement>(python, 'quality/lora_recipe.py', scratch, given);
+      const files = { data, cache: path.join(scratch, dataset) };
+      for (const [method, changes] of namedCases(recipeTrials[dataset as keyof typeof recipeTrials], options.methods)) {
+        const settings = { ...baseRecipe, ...changes };
+        const measured = await inFolder((folder) =>
+          runPeer<Measurement>(python, 'quality/lora_recipe.py', folder, { ...files, ...input, ...settings }),
+        );
         print(`${dataset}, ${method}: ${JSON.stringify(measured)}`);
-        await saveResult<LoraRecipeResult>('lora-recipe', { dataset, method, ...measured }, ['dataset', 'method']);
+        const result = { dataset, method, settings, ...measured };
+        await saveResult<LoraRecipeResult>('lora-recipe', result, ['dataset', 'method']);
       }
     }
-  });
+  }, options.folder);
   return readResults('lora-recipe');
 }

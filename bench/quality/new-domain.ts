@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
+import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { reportIn } from '../../test/support/determinism.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
@@ -12,13 +13,15 @@ import { UsageError } from '../harness/benchmark.ts';
 import { runPeer } from '../harness/peer.ts';
 import { runCommand, testMetric } from '../harness/thaw-run.ts';
 
-const model = { source: 'hf:facebook/vjepa2-vitl-fpc64-256', input: { size: 64 } };
+const model = 'hf:facebook/vjepa2-vitl-fpc64-256';
+/** The input sizes in pixels, by dataset. They are small, so that two CPU cores finish within hours. */
+const inputSizes: Readonly<Record<string, number>> = { grid: 32, words: 64, phrases: 64 };
 
-type Method = { readonly title: string } & ({ readonly train: object } | { readonly recipe: object });
+type Method = { readonly title: string } & ({ readonly set: readonly string[] } | { readonly recipe: object });
 
 export const newDomainMethods: Readonly<Record<string, Method>> = {
-  thaw: { title: 'Thaw', train: {} },
-  head: { title: 'Thaw, head only', train: { schedule: { preset: 'linear-probe' } } },
+  thaw: { title: 'Thaw', set: [] },
+  head: { title: 'Thaw, head only', set: ['train.schedule.preset=linear-probe'] },
   staged: { title: 'head and LoRA in PyTorch', recipe: { method: 'staged', flips: true } },
   cnn: { title: 'small CNN', recipe: { method: 'cnn', flips: false } },
   'cnn-flips': { title: 'small CNN with flips', recipe: { method: 'cnn', flips: true } },
@@ -40,17 +43,27 @@ export async function newDomainAccuracy(name: string, { data, cwd, python, seed 
     const options = { ...method.recipe, data, seed };
     return (await runPeer<{ accuracy: number }>(python, 'quality/lip_reading.py', cwd, options)).accuracy;
   }
+  const out = `out-${path.basename(path.dirname(data))}-${name}-${seed}`;
+  return testMetric(await trainNewDomain({ data, cwd, out, set: [...method.set, `train.seed=${seed}`] }), 'accuracy');
+}
+
+interface NewDomainRun extends Pick<Case, 'data' | 'cwd'> {
+  readonly out: string;
+  /** The fields besides the task, the model and the data. */
+  readonly set: readonly string[];
+}
+
+export async function trainNewDomain({ data, cwd, out, set }: NewDomainRun): Promise<Report> {
   const cache = path.join(cwd, 'cache');
   const env = { THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) };
-  const job = { task: 'videoClassification', model, data, train: { ...method.train, seed } };
-  await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(job));
-  const [trainers, out] = [
-    String(Math.min(8, availableParallelism())),
-    `out-${path.basename(path.dirname(data))}-${name}-${seed}`,
-  ];
+  const input = { size: inputSizes[path.basename(path.dirname(data))] };
+  const job = { task: 'videoClassification', model: { source: model, input }, data };
+  await writeFile(path.join(cwd, `${out}.yaml`), JSON.stringify(job));
+  const trainers = String(Math.min(8, availableParallelism()));
   // A run takes hours, so one that was stopped in the same --folder continues.
   const isStopped = existsSync(path.join(cwd, out)) && !existsSync(resultFiles(path.join(cwd, out)).report);
   const target = isStopped ? ['--resume', out] : ['--out', out, '--overwrite'];
-  await runCommand(['run', 'job.yaml', '--trainers', trainers, ...target], { cwd, env });
-  return testMetric(await reportIn(path.join(cwd, out)), 'accuracy');
+  const fields = set.flatMap((field) => ['--set', field]);
+  await runCommand(['run', `${out}.yaml`, ...fields, '--trainers', trainers, ...target], { cwd, env });
+  return reportIn(path.join(cwd, out));
 }

@@ -3,7 +3,7 @@
 
 import { appendFile, readdir } from 'node:fs/promises';
 import path from 'node:path';
-import { defaultAugmentation } from '@thaw/job/rules/recipe-rules.ts';
+import { defaultAugmentation } from '@thaw/job/rules/video-recipe.ts';
 import { videoOfClip } from '@thaw/tasks/modalities/clips/clips.ts';
 import { decodeClip } from '@thaw/tasks/modalities/clips/decode-clip.ts';
 import { openClipReader } from '@thaw/tasks/modalities/clips/open-reader.ts';

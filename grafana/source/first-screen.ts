@@ -244,7 +244,7 @@ const stages = [
   ),
   byStage(
     'Gain by stage',
-    'The difference from the last accepted stage, in percentage points for metrics such as accuracy. The first stage has none.',
+    "The difference from the stage's initial model, in percentage points for metrics such as accuracy. The first stage has none.",
     'thaw_coordinator_stage_metric_change',
   ),
 ];
@@ -262,14 +262,16 @@ function curve(options: PanelOptions, label: string, query: string) {
   ]);
 }
 
-const trainingLoss = jobMetric('thaw_coordinator_metric', ', set="train", metric="loss"');
+const lossOf = (set: string): string => `max(${jobMetric('thaw_coordinator_metric', `, set="${set}", metric="loss"`)})`;
+/** A job of an earlier release has no smoothed loss. */
+const trainingLoss = `(${lossOf('smoothed')} or ${lossOf('train')})`;
 const validated = jobMetric('thaw_coordinator_metric', `, set=~"validation|subset", metric=~"${mainMetrics}"`);
 
 const curves = [
   curve(
-    { title: 'Training loss by stage', unit: 'none', description: 'The loss of the latest step.' },
+    { title: 'Training loss by stage', unit: 'none', description: 'A moving average over about 512 samples.' },
     'stage',
-    `max by (stage) (${jobMetric('thaw_coordinator_stage_info')}) * on () group_left () max(${trainingLoss})`,
+    `max by (stage) (${jobMetric('thaw_coordinator_stage_info')}) * on () group_left () ${trainingLoss}`,
   ),
   curve(
     {

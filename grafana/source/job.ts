@@ -25,6 +25,7 @@ const goodput = quotient(
 
 /** Generation 1 is the initial trainer group, so it does not count as a change. */
 const generation = jobMetric('thaw_coordinator_generation');
+const restarts = jobMetric('thaw_coordinator_stage_restarts');
 
 /** Metrics without an upper bound. */
 const errors = [...metricRules]
@@ -35,6 +36,14 @@ export const jobDashboard = withFirstScreen(
   dashboardOfJob('thaw-job', 'Thaw: job', 'Progress, training metrics and performance of one FineTuneJob.'),
 )
   .annotation(annotation('Stage', 'rgba(120, 120, 220, 0.5)', jobMetric('thaw_coordinator_stage_info'), '{{stage}}'))
+  .annotation(
+    annotation(
+      'Stage restarted',
+      'red',
+      `${restarts} unless ${restarts} == ${restarts} offset 30s`,
+      '{{stage}} starts again at a lower learning rate',
+    ),
+  )
   .annotation(
     annotation(
       'Trainers changed',

@@ -46,6 +46,7 @@ import type { Ranked as _thaw_v1_Ranked, Ranked__Output as _thaw_v1_Ranked__Outp
 import type { Ready as _thaw_v1_Ready, Ready__Output as _thaw_v1_Ready__Output } from './thaw/v1/Ready.ts';
 import type { Refusal as _thaw_v1_Refusal, Refusal__Output as _thaw_v1_Refusal__Output } from './thaw/v1/Refusal.ts';
 import type { Report as _thaw_v1_Report, Report__Output as _thaw_v1_Report__Output } from './thaw/v1/Report.ts';
+import type { Restarts as _thaw_v1_Restarts, Restarts__Output as _thaw_v1_Restarts__Output } from './thaw/v1/Restarts.ts';
 import type { SessionClient as _thaw_v1_SessionClient, SessionDefinition as _thaw_v1_SessionDefinition } from './thaw/v1/Session.ts';
 import type { SkippedSamples as _thaw_v1_SkippedSamples, SkippedSamples__Output as _thaw_v1_SkippedSamples__Output } from './thaw/v1/SkippedSamples.ts';
 import type { SparseCounts as _thaw_v1_SparseCounts, SparseCounts__Output as _thaw_v1_SparseCounts__Output } from './thaw/v1/SparseCounts.ts';
@@ -116,6 +117,7 @@ export interface ProtoGrpcType {
       Ready: MessageTypeDefinition<_thaw_v1_Ready, _thaw_v1_Ready__Output>
       Refusal: MessageTypeDefinition<_thaw_v1_Refusal, _thaw_v1_Refusal__Output>
       Report: MessageTypeDefinition<_thaw_v1_Report, _thaw_v1_Report__Output>
+      Restarts: MessageTypeDefinition<_thaw_v1_Restarts, _thaw_v1_Restarts__Output>
       Session: SubtypeConstructor<typeof grpc.Client, _thaw_v1_SessionClient> & { service: _thaw_v1_SessionDefinition }
       SkippedSamples: MessageTypeDefinition<_thaw_v1_SkippedSamples, _thaw_v1_SkippedSamples__Output>
       SparseCounts: MessageTypeDefinition<_thaw_v1_SparseCounts, _thaw_v1_SparseCounts__Output>

@@ -201,8 +201,8 @@ function planWithOptions(prepared: PreparedJob, text: JobText, options: ServeOpt
     ...(options.cacheWarning && { warnings: [...(plan.warnings ?? []), options.cacheWarning] }),
     ...(useAllTrainers && { usesAllTrainers: true }),
     ...(pause && { pause }),
-    lowerRates: lowerRateSettings(parseJobFile(text.jobText, text.fileName, text.set).job.spec, job).map((setting) =>
-      settingAdvice(setting, text.set),
+    lowerRates: lowerRateSettings(parseJobFile(text.jobText, text.fileName, text.set).job.spec, job).map(
+      (setting) => setting && settingAdvice(setting, text.set),
     ),
     ...(finish && options.history && finishPlan(options.history, plan)),
     ...(finish && { isToFinish: true }),

@@ -1,14 +1,16 @@
 // Derives a candidate's model from the model that a job was planned with. Trainers and the export use the same function.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { withAdapters, withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
+import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { adaptersFor } from '@thaw/graph/adapters/adapted-layers.ts';
+import { initialAdapterWeights, withAdapters, withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { withDropout } from '@thaw/graph/dropout.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
-import { headInput, replaceHead } from '@thaw/graph/head.ts';
+import { headInput, initialHeadWeights, replaceHead } from '@thaw/graph/head.ts';
 import { type HeadCandidate, withBlocksUpTo } from '@thaw/graph/head-search/candidates.ts';
 import { pooledWidth, storedShapeOf } from '@thaw/graph/head-search/clip-pooling.ts';
-import type { ResolvedJob } from './resolved-job.ts';
+import { adaptsLastBlocks, type ResolvedJob } from './resolved-job.ts';
 
 interface JobModel {
   readonly job: ResolvedJob;
@@ -23,7 +25,7 @@ export function largestCandidate({ job, graph }: JobModel): HeadCandidate | null
   return pooling ? { cut, pooling } : null;
 }
 
-/** The backbone's weights keep their names and shapes. The head needs new initial weights. */
+/** The backbone's weights keep their names and shapes. The others come from seededWeights(). */
 export function chosenModel({ job, graph }: JobModel, { cut, pooling }: HeadCandidate): JobModel {
   const head = job.model.head.map((layer) => (layer.kind === 'clipPooling' ? { ...layer, pooling } : layer));
   const whole = withoutAdapters(graph);
@@ -31,8 +33,15 @@ export function chosenModel({ job, graph }: JobModel, { cut, pooling }: HeadCand
   invariant(shortened !== null, `${cut} is the output of a block`);
   const headed = replaceHead(shortened, { cut: headInput(shortened), head, inputShape: inputShapeOf(graph) });
   const base = withDropout(headed, job.model.dropout ?? {});
+  // Adapters in the last blocks move down with the cut.
+  const adapters = adaptsLastBlocks(job) ? adaptersFor(base, job.model.adapters) : graph.adapters;
   return {
     job: { ...job, model: { ...job.model, cut, head } },
-    graph: graph.adapters ? withAdapters(base, graph.adapters) : base,
+    graph: adapters ? withAdapters(base, adapters) : base,
   };
+}
+
+/** The initial weights of a model's new head and adapters. */
+export function seededWeights({ job, graph }: JobModel): Weights {
+  return new Map([...initialHeadWeights(graph, job.train.seed), ...initialAdapterWeights(graph, job.train.seed)]);
 }

@@ -41,8 +41,8 @@ for (const schedule of [ownStages, ...presets.map((preset) => `train.schedule.pr
       for (const set of [[schedule], [schedule, 'train.optimizer.sgd.learningRate=3']]) {
         const { job, stopped, advice } = resolved(set, samples);
         for (const [stage, setting] of advice.entries()) {
-          const corrected = resolved([...set, setting], samples, stopped).job;
-          assert.ok(isAccepted(job, corrected), setting);
+          const corrected = resolved([...set, String(setting)], samples, stopped).job;
+          assert.ok(isAccepted(job, corrected), String(setting));
           assert.ok(
             Number(corrected.stages[stage]?.learningRate) < Number(job.stages[stage]?.learningRate) / 9,
             setting,

@@ -96,11 +96,17 @@ export function optimizerKind({ optimizer }: JobSpec['train']): Optimizer['kind'
 /** A tenth of an absurd rate would diverge again. */
 const advisedRateMax = { adaptive: 1e-3, sgd: 1e-2 };
 
-/** For each stage, the `FIELD=VALUE` that lowers its learning rate at least tenfold. `spec` is the job file's. */
-export function lowerRateSettings({ train }: JobSpec, { stages }: ResolvedJob): string[] {
+/**
+ * For each stage, the `FIELD=VALUE` that lowers its learning rate at least tenfold, or null if no field sets that rate.
+ * `spec` is the job file's.
+ */
+export function lowerRateSettings({ train }: JobSpec, { stages }: ResolvedJob): (string | null)[] {
   const kind = optimizerKind(train);
+  const isSgd = kind === 'sgd' || kind === 'momentum';
   return stages.map(({ select, onEnter, learningRate }, index) => {
-    const most = advisedRateMax[kind === 'sgd' || kind === 'momentum' ? 'sgd' : 'adaptive'];
+    // The video recipe fits the rate of its head stage to the features.
+    if (!isSgd && stages[index + 1]?.mayRestart) return null;
+    const most = advisedRateMax[isSgd ? 'sgd' : 'adaptive'];
     const lowered = (rate: number): number => Number(Math.min(rate / 10, most).toPrecision(2));
     if (train.schedule?.stages) return `train.schedule.stages[${index}].learningRate=${lowered(learningRate)}`;
     // A preset's rates are multiples of the optimizer's: at most a tenth where it unfreezes after a converged head.

@@ -101,8 +101,8 @@ export interface JobPlan extends BadSampleLimit {
   readonly shownBestEpoch?: number;
   /** The settings that resumes have changed, oldest first. */
   readonly corrections?: readonly Correction[];
-  /** For each stage, how to lower its learning rate if it diverges. */
-  readonly lowerRates?: readonly string[];
+  /** For each stage, how to lower its learning rate if it diverges; null if no field sets it. */
+  readonly lowerRates?: readonly (string | null)[];
   /** On a cluster: what became of an earlier job with the same name. */
   readonly earlierJob?: EarlierJob;
   /** Set by `--allow-engine-change`: the run may continue on an engine with different results. */
@@ -232,10 +232,25 @@ export interface StagePlan {
   readonly onEnter: 'continue' | 'restoreBest';
   /** Set where the stage is undone if its best epoch is worse than that of the stage before. */
   readonly onWorse?: 'rollback' | 'rollbackTies';
+  /** Set if `onWorse` compares the stage with its initial model, which is validated first. */
+  readonly validatesStart?: true;
+  /** Absent if the stage never restarts. */
+  readonly rateCheck?: RateCheckPlan;
   /** Number of top-ranked blocks that the stage trains; absent without `ranked(n)`. */
   readonly ranked?: number;
   /** Absent if the stage is validated only after each epoch. */
   readonly subset?: SubsetPlan;
+}
+
+/** Checks of the training loss, all before the end of the stage's first epoch. */
+export interface RateCheckPlan {
+  /** The steps that measure the initial loss, and those of each later check. Both are multiples of the local steps. */
+  readonly initialSteps: number;
+  readonly everySteps: number;
+  /** No check follows more steps than this. */
+  readonly withinSteps: number;
+  /** The stage's peak learning rate before any restart. */
+  readonly learningRate: number;
 }
 
 /** Validation within an epoch, on a fixed subset of the validation set. */

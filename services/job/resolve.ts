@@ -17,10 +17,9 @@ import type { ResolvedData, ResolvedJob, ResolvedRetention, ResolvedSplit } from
 import { batchOf } from './rules/batch-rules.ts';
 import { probeWidthOf } from './rules/linear-probe.ts';
 import { hasLoraPreset } from './rules/lora-preset.ts';
-import { applyRules } from './rules/rule.ts';
 import type { ScheduleFacts } from './rules/stage-draft.ts';
-import { resolveStage } from './rules/stage-draft.ts';
-import { stageRules } from './rules/stage-rules.ts';
+import { defaultLearningRate } from './rules/stage-draft.ts';
+import { stagesOf } from './rules/stage-rules.ts';
 import { baseShards } from './schema/data.ts';
 import { apiVersion, type JobSpec, trainersLimit } from './schema/job.ts';
 import { optimizerSchema, presetOf } from './schema/train.ts';
@@ -100,7 +99,8 @@ export function resolveJob(parsed: ParsedJob, facts: JobFacts, overrides: Overri
 
 /** The validation metric that selects the best epoch of the last stage. */
 export function selectionMetric({ output }: JobSpec, stages: readonly ResolvedStage[]): string {
-  return output.metric ?? stages.at(-1)?.advanceOn?.metric ?? 'loss';
+  const last = stages.at(-1);
+  return output.metric ?? last?.selectsBy ?? last?.advanceOn?.metric ?? 'loss';
 }
 
 function resolveRetention(retention: NonNullable<JobSpec['retention']>): ResolvedRetention {
@@ -159,11 +159,6 @@ export function resolveStages(spec: JobSpec, facts: StageFacts): readonly Resolv
   return stagesOf(scheduleFacts(spec, facts, {}));
 }
 
-function stagesOf(facts: ScheduleFacts): readonly ResolvedStage[] {
-  const written = facts.spec.train.schedule?.stages ?? [];
-  return applyRules(stageRules, { stages: written.map((stage) => resolveStage(stage, facts)) }, facts).stages;
-}
-
 function scheduleFacts(given: JobSpec, facts: StageFacts, overrides: Overrides): ScheduleFacts {
   const withTrain = (fields: Partial<JobSpec['train']>): JobSpec => ({
     ...given,
@@ -188,8 +183,8 @@ function scheduleFacts(given: JobSpec, facts: StageFacts, overrides: Overrides):
   };
 }
 
-function defaultOptimizer({ usualRate: learningRate = 1e-3 }: Pick<JobFacts, 'usualRate'>): OptimizerChoice {
-  return optimizerSchema.parse({ adam: { learningRate } });
+function defaultOptimizer(facts: StageFacts): OptimizerChoice {
+  return optimizerSchema.parse({ adam: { learningRate: defaultLearningRate(facts) } });
 }
 
 function resolveOptimizer(choice: OptimizerChoice): { optimizer: Optimizer; learningRate: number } {

@@ -3,12 +3,12 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
-import { initialAdapterWeights } from '@thaw/graph/adapters/adapters.ts';
 import { withDropout } from '@thaw/graph/dropout.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { outputShapeOf } from '@thaw/graph/grid.ts';
-import { initialHeadWeights, replaceHead } from '@thaw/graph/head.ts';
+import { replaceHead } from '@thaw/graph/head.ts';
 import { withoutStandardization } from '@thaw/graph/standardization.ts';
+import { seededWeights } from '@thaw/job/chosen-model.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { type AdaptedModel, adaptedModel, withAdapterWeights } from '@thaw/models/adapted-model.ts';
@@ -66,13 +66,11 @@ export async function buildTrainableModel(
     hasOwnLayers: head.length > 1 || cut !== source.defaultCut,
   });
   const initial = learned ? withAdapterWeights(withHeadWeights, learned) : withHeadWeights;
-  const { seed } = job.train;
-  const randomWeights = new Map([...initialHeadWeights(graph, seed), ...initialAdapterWeights(graph, seed)]);
   return {
     graph,
     source: initial,
     ...(learned && { learned }),
-    weights: startingWeights(graph, initial, randomWeights),
+    weights: startingWeights(graph, initial, seededWeights({ job, graph })),
   };
 }
 

@@ -9,7 +9,7 @@ import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { prefixComputes } from '@thaw/graph/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
-import type { ResolvedTrainers } from '@thaw/job/resolved-job.ts';
+import { adaptsLastBlocks, type ResolvedTrainers } from '@thaw/job/resolved-job.ts';
 import { forwardMacs, stepMacs } from '@thaw/models/mac-count.ts';
 import { compiledCosts, hostCosts, memoryPasses, referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
@@ -27,10 +27,18 @@ export function gpuInferenceSeconds(prepared: PreparedJob, paths: readonly strin
 }
 
 /** Seconds for one micro-batch's forward and backward pass through the trainable layers. */
-export function gpuBackwardSeconds(prepared: PreparedJob, { stage, partition, trainable }: PreparedStage): number {
-  const macs = stepMacs(withLossPositions(prepared), partition, new Set(trainable.map(({ name }) => name)));
-  const work = { paths: partition.suffix, samples: stage.microBatch, macs, isForward: false };
-  return kernelSeconds(prepared, work) + hostCosts.secondsPerShard;
+export function gpuBackwardSeconds(prepared: PreparedJob, planned: PreparedStage): number {
+  const { stage, partition, trainable, layers } = planned;
+  // The estimate decides whether a job is compiled, so jobs without such adapters still count all layers in full.
+  const first = adaptsLastBlocks(prepared.job) ? partition.suffix.findIndex((path) => layers.includes(path)) : 0;
+  const [frozen, suffix] = [partition.suffix.slice(0, first), partition.suffix.slice(first)];
+  const macs = stepMacs(
+    withLossPositions(prepared),
+    { ...partition, suffix },
+    new Set(trainable.map(({ name }) => name)),
+  );
+  const work = { paths: suffix, samples: stage.microBatch, macs, isForward: false };
+  return forwardSeconds(prepared, frozen, stage.microBatch) + kernelSeconds(prepared, work) + hostCosts.secondsPerShard;
 }
 
 export interface ShardCosts {

@@ -33,9 +33,10 @@ import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { denseRules } from '@thaw/job/rules/dense-rules.ts';
 import { gridRules } from '@thaw/job/rules/input-rules.ts';
 import { optionsOf } from '@thaw/job/rules/option-rules.ts';
-import { type Recipe, recipeRules } from '@thaw/job/rules/recipe-rules.ts';
+import { recipeRules } from '@thaw/job/rules/recipe-rules.ts';
 import type { RuleEffect } from '@thaw/job/rules/rule.ts';
 import { applyRules } from '@thaw/job/rules/rule.ts';
+import type { Recipe } from '@thaw/job/rules/video-recipe.ts';
 import { baseShards } from '@thaw/job/schema/data.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { withAdapterWeights } from '@thaw/models/adapted-model.ts';
@@ -167,10 +168,10 @@ function withRecipe(parsed: ParsedJob, { source, trunk }: Pretrained, facts: Job
     trainSamples: facts.labels.values.length,
   };
   const recipe: Recipe = { ...applyRules(denseRules, given, known), augment: facts.samples.augment };
-  const { augment, search, ...spec } = applyRules(recipeRules, recipe, known);
+  const { augment, search, adaptedBlocks, ...spec } = applyRules(recipeRules, recipe, known);
   return {
     parsed: { ...parsed, job: { ...parsed.job, spec } },
-    facts: { ...facts, samples: { ...facts.samples, augment }, search },
+    facts: { ...facts, samples: { ...facts.samples, augment }, search, adaptedBlocks },
   };
 }
 

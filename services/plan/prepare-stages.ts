@@ -8,7 +8,7 @@ import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import { rankedCount, requireRankable } from '@thaw/graph/stages/ranked.ts';
 import { timeLine, windowsOfSample } from '@thaw/graph/windows.ts';
-import type { StagePlan } from '@thaw/job/job-plan.ts';
+import type { RateCheckPlan, StagePlan } from '@thaw/job/job-plan.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { RuleContext } from '@thaw/job/rules/rule.ts';
@@ -131,6 +131,24 @@ function stagePlan(job: ResolvedJob, stage: ResolvedStage, { index, manifest }: 
     optimizerState,
     onEnter,
     ...(onWorse && { onWorse }),
+    ...(stage.validatesStart && { validatesStart: true }),
+    ...(stage.mayRestart && { rateCheck: rateCheckPlan(stage, data.shards, perEpoch) }),
     ...(ranked !== null && { ranked }),
   };
+}
+
+/** The mean loss of fewer samples is too noisy to judge. */
+const checkSamplesMin = 32;
+const rateChecksMax = 12;
+
+/**
+ * The checks cover the first epoch, or four times the warmup if that is shorter. The initial loss is measured as early as
+ * possible, before even a very high rate has changed the model.
+ */
+function rateCheckPlan(stage: ResolvedStage, shards: number, perEpoch: number): RateCheckPlan {
+  const withinSteps = Math.min(perEpoch - 1, 4 * stage.warmupSteps);
+  const inRounds = (steps: number): number => localStepsOf(stage) * Math.ceil(steps / localStepsOf(stage));
+  const initialSteps = inRounds(checkSamplesMin / (shards * stage.microBatch));
+  const everySteps = Math.max(initialSteps, inRounds(withinSteps / rateChecksMax));
+  return { initialSteps, everySteps, withinSteps, learningRate: stage.learningRate };
 }

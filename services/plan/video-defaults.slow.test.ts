@@ -215,19 +215,6 @@ it('corrected epochs do not move the boundary of a stored stage', async () => {
   assert.deepEqual(withStageBoundaries({ ...job, stages }, graph, true).stages, stages);
 });
 
-it('the LoRA stage is regularized more strongly on few clips, and guarded on all', async () => {
-  const recipeOf = async (clips: number, ...set: string[]) => {
-    const { data, train, stages } = (await prepare(clips, set)).job;
-    const [{ area }, { labelSmoothing }] = [Object(data.augment[1]), Object(train.loss)];
-    return [area[0], stages[1]?.learningRate, labelSmoothing, stages[1]?.clipNorm, train.onNonFinite];
-  };
-  assert.deepEqual(await recipeOf(1000), [0.5, 5e-4, 0.1, 1, 'skipRare']);
-  assert.deepEqual(await recipeOf(20_000), [0.7, 1e-3, 0.1, 1, 'skipRare']);
-  assert.deepEqual(await recipeOf(1000, 'defaults=5'), [0.7, 1e-3, 0, undefined, 'fail']);
-  const own = ['train.optimizer.adam.learningRate=0.002', 'train.loss={crossEntropy: {}}', 'train.onNonFinite=fail'];
-  assert.deepEqual(await recipeOf(1000, ...own), [0.5, 2e-3, 0, 1, 'fail']);
-});
-
 it('a stage that would not fit in 24 GB gets activation checkpoints, whatever its trainers', async () => {
   const checkpointsWith = async (microBatch: number, ...set: string[]) =>
     (

@@ -13,7 +13,13 @@ import {
 } from '@thaw/common/text/number-text.ts';
 import { compileModeNames, fallbackWarning } from '@thaw/job/compilation.ts';
 import { correctionText } from '@thaw/job/corrections.ts';
-import type { ClassifierMetrics, Metrics, Retention, RolledBack } from '@thaw/tasks/evaluation/measurements.ts';
+import type {
+  ClassifierMetrics,
+  Metrics,
+  Retention,
+  RolledBack,
+  StageRestart,
+} from '@thaw/tasks/evaluation/measurements.ts';
 import { idleText, slowExchangeText } from './advice-text.ts';
 import { chosenHeadText } from './head-text.ts';
 import type { JobEvent } from './job-event.ts';
@@ -86,6 +92,10 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
       return trainedText(event, run);
     case 'epochEvaluated':
       return evaluatedText(event, run);
+    case 'stageStartEvaluated':
+      return oneLine(`validation before the stage: ${lossSummary(event.validation)}`);
+    case 'stageRestarted':
+      return prose(`${stageText(event, run)} restarts: ${restartText(event)}`, 'warning');
     case 'subsetEvaluated':
       return oneLine(subsetText(event));
     case 'stateStored':
@@ -220,6 +230,11 @@ function endedText(event: StageEnded, run: ObservedRun): EventText {
   return rolledBack
     ? prose(`${head}; ${rollbackText(rolledBack, run)}`, 'warning')
     : prose(`${head}; best epoch ${epochInStage(run, bestEpoch)}`, 'plain');
+}
+
+export function restartText({ steps, initialLoss, loss, learningRate, nextLearningRate }: StageRestart): string {
+  const rise = `the loss rose from ${metricValueText(initialLoss)} to ${metricValueText(loss)} in ${plural(steps, 'step')}`;
+  return `${rise}, so the learning rate is ${shortText(nextLearningRate)} instead of ${shortText(learningRate)}`;
 }
 
 function rollbackText({ toEpoch }: RolledBack, run: ObservedRun): string {

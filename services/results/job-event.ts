@@ -14,6 +14,7 @@ import type {
   RankedBlock,
   Retention,
   RolledBack,
+  StageRestart,
   StepParts,
 } from '@thaw/tasks/evaluation/measurements.ts';
 import type { JobFailure } from './phase.ts';
@@ -223,6 +224,10 @@ export type LogEntry =
       /** Metrics on the previous task; absent without retention. */
       readonly retention?: Retention;
     }
+  /** A stage's initial model was evaluated on the validation set, with the stage's own input. */
+  | { readonly kind: 'stageStartEvaluated'; readonly stage: number; readonly validation: Metrics }
+  /** A stage starts again from its initial weights, at a lower learning rate. */
+  | ({ readonly kind: 'stageRestarted'; readonly stage: number; readonly name: string } & StageRestart)
   /** A fixed subset of the validation set was evaluated within a long epoch. */
   | {
       readonly kind: 'subsetEvaluated';

@@ -19,6 +19,7 @@ import type {
   Ranking,
   Retention,
   RolledBack,
+  StageRestart,
 } from '@thaw/tasks/evaluation/measurements.ts';
 import type {
   CalibrationBin,
@@ -176,6 +177,10 @@ export interface StageReport {
   readonly ended: string;
   /** Why the stage was rolled back; absent if it was not. */
   readonly rolledBack?: RolledBack;
+  /** The attempts that were abandoned because of their learning rate; `steps` and `history` exclude them. */
+  readonly restarts?: readonly StageRestart[];
+  /** Validation metrics of the initial model, in a stage that is compared with it. */
+  readonly start?: Metrics;
   readonly seconds: number;
   /**
    * The earlier run that trained this stage and supplied its times and history; null if this run trained it.
@@ -197,7 +202,7 @@ export interface StageGain {
   readonly metric: string;
   /** The metric's value at the stage's best epoch. */
   readonly value: number;
-  /** `value` minus that of the last earlier stage that was not rolled back; null if there is no such stage. */
+  /** `value` minus that of `start`, or else of the last earlier stage that was not rolled back; null if there is no such stage. */
   readonly change: number | null;
 }
 

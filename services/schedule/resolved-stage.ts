@@ -21,6 +21,12 @@ export interface ResolvedStage {
   readonly onEnter: 'continue' | 'restoreBest';
   /** Set where the stage is undone if its best epoch is worse than that of the stage before; with `rollbackTies`, also if it is equal. */
   readonly onWorse?: 'rollback' | 'rollbackTies';
+  /** The validation metric that selects the best epoch of a stage without `advanceOn`. */
+  readonly selectsBy?: string;
+  /** Set if `onWorse` compares the stage with its own initial model, which is validated on the stage's input (ADR 40). */
+  readonly validatesStart?: true;
+  /** Set if the stage starts again at a lower learning rate when its training loss rises in the first epoch (ADR 49). */
+  readonly mayRestart?: true;
   /** Set if each epoch is divided into intervals, between which at most this many fixed samples are validated (ADR 48). */
   readonly subsetValidation?: { readonly intervals: number; readonly samples: number };
   /** Strength α of L2-SP, α/2·‖w−w₀‖² with w₀ the pretrained value; 0 = off. */

@@ -24,7 +24,9 @@ async function run(out: string, trainers: number, env: NodeJS.ProcessEnv = {}) {
   const { stages } = await reportIn(path.join(cwd, out));
   return {
     points: events.flatMap((one) =>
-      one.kind === 'subsetEvaluated' ? [{ step: one.step, ...Object(one.validation) }] : [],
+      one.kind === 'subsetEvaluated'
+        ? [{ step: Number(one.step) - Number(stages[0]?.steps), ...Object(one.validation) }]
+        : [],
     ),
     epochs: stages[1]?.history.map(({ loss, stateDigest, validation }) => [loss, stateDigest, validation]),
   };
@@ -45,7 +47,7 @@ it('validations within epochs change no weights, and are equal on one and two tr
   const alone = await run('alone', 1, env);
   assert.deepEqual(
     alone.points.map(({ step, count }) => [step, count]),
-    [16, 19, 22, 27, 30].map((step) => [step, 6]),
+    [0, 3, 6, 11, 14].map((step) => [step, 6]),
   );
   assert.deepEqual(await run('two', 2, env), alone);
   assert.deepEqual(await run('plain', 1), { ...alone, points: [] });

@@ -74,10 +74,13 @@ it('a LoRA stage without a gain caches only copies, and leaves the model of the 
   };
   const cachedRows = async () =>
     (await packsBelow(path.join(cache, 'features'))).flatMap(({ index }) => index.samples).length;
-  const probe = await run('probe', 'train.schedule.preset=linear-probe');
+  const probe = await run('probe', 'train.schedule={preset: linear-probe}');
   assert.equal(probe.featureCache?.computed, 48);
   const staged = await run('staged', 'output.metric=accuracy');
-  assert.deepEqual([staged.stages[1]?.epochs, staged.stages[1]?.rolledBack], [2, { toEpoch: 2 }]);
+  assert.deepEqual(
+    [staged.stages[1]?.epochs, staged.stages[1]?.rolledBack],
+    [3, { toEpoch: probe.stages[0]?.best.epoch }],
+  );
   assert.deepEqual([staged.weightsDigest, staged.featureCache?.computed], [probe.weightsDigest, 0]);
   // The search has stored its 40 clips at both depths, and the same clips have copies.
   assert.equal(await cachedRows(), 48 + 40 + 40);

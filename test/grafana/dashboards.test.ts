@@ -144,6 +144,27 @@ describe('the job dashboard', { skip: skipWithoutPrometheus() }, () => {
     });
   }
 
+  it('draws the smoothed training loss if the job has one', (context) => {
+    const input = {
+      [coordinator('stage_info', 'stage="lora"')]: '1x10',
+      [coordinator('metric', 'set="train", metric="loss"')]: '2x10',
+      [coordinator('metric', 'set="smoothed", metric="loss"')]: '1.5x10',
+    };
+    const loss = firstScreen(job).find(({ type }) => type === 'timeseries')?.targets?.[0]?.expr ?? '';
+    return evaluate(context, input, [[loss, [{ labels: '{stage="lora"}', value: 1.5 }]]]);
+  });
+
+  it('marks the 30 seconds after each restart of a stage', (context) => {
+    const restarts = (stage: string): string => coordinator('stage_restarts', `stage="${stage}"`);
+    const input = { [restarts('old')]: '1x10', [restarts('first')]: '_x10 1', [restarts('second')]: '1x9 2' };
+    const { expr } = Object(job).annotations.list.find(({ name }: { name: string }) => name === 'Stage restarted');
+    const marked = [
+      { labels: '{stage="first"}', value: 1 },
+      { labels: '{stage="second"}', value: 2 },
+    ];
+    return evaluate(context, input, [[`max by (stage) (${expr})`, marked]]);
+  });
+
   it('draws the training loss by stage, and the main metric of both validations', (context) => {
     const metric = (set: string, name: string): string => coordinator('metric', `set="${set}", metric="${name}"`);
     const input = {

@@ -53,10 +53,15 @@ for (const [workload, samples, ...set] of [
     const original = await start(set);
     await correct(original, 'epochs=100000', 'epochs');
     const shorter = await correct(original, 'epochs=1', 'epochs');
-    for (const { length } of shorter.job.stages) assert.deepEqual(length, { kind: 'epochs', epochs: 1 });
+    // The head stage before a video job's LoRA stage keeps its epochs and its learning rate.
+    const fixed = shorter.job.stages[0]?.skipsAdapters ? 1 : 0;
+    assert.deepEqual(shorter.job.stages.slice(0, fixed), original.job.stages.slice(0, fixed));
+    for (const { length } of shorter.job.stages.slice(fixed)) assert.deepEqual(length, { kind: 'epochs', epochs: 1 });
     const { jobText, fileName, set: overrides } = shorter.saved;
     const advice = lowerRateSettings(parseJobFile(jobText, fileName, overrides).job.spec, shorter.job);
     for (const [stage, setting] of advice.entries()) {
+      assert.equal(setting === null, stage < fixed);
+      if (setting === null) continue;
       const lower = await correct(shorter, setting, 'learningRate');
       const [before, now] = [shorter, lower].map(({ job }) => job.stages[stage]?.learningRate);
       assert.ok(Number(now) < Number(before) / 9, `${setting}: ${before} became ${now}`);

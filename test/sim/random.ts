@@ -20,6 +20,7 @@ const purposes = {
   nodes: 14,
   devices: 15,
   subsets: 16,
+  restarts: 17,
 } as const;
 
 export type Purpose = keyof typeof purposes;

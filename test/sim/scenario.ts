@@ -130,7 +130,7 @@ export function scenarioOf(seed: number): Scenario {
     preparing: [0, chance.pick([10, 300, 3000])],
   };
   const paced = chance.happens(0.2) ? withLongSteps(drawn) : drawn;
-  return withPolicyFaults(withBadNodes(withIdling(withMesh(withSharing(withSubsets(paced))))));
+  return withPolicyFaults(withBadNodes(withIdling(withMesh(withSharing(withRestarts(withSubsets(paced)))))));
 }
 
 /** Validates later stages within their epochs. Some of them are harmful. */
@@ -143,6 +143,20 @@ function withSubsets(drawn: Scenario): Scenario {
     return index === 0 ? stage : { ...stage, subset, onWorse: 'rollback', onEnter: 'restoreBest' };
   });
   return { ...drawn, plan: { ...drawn.plan, stages }, harmfulStage: chance.between(1, 2) };
+}
+
+/** Checks the training loss of later stages after every round. The losses are random, so some stages restart. */
+function withRestarts(drawn: Scenario): Scenario {
+  if (!seededRandom(drawn.seed, 'restarts').happens(0.25)) return drawn;
+  const stages = drawn.plan.stages.map((stage, index): StagePlan => {
+    const everySteps = drawn.localSteps[index] as number;
+    const withinSteps = Math.min(stage.steps, stage.stepsPerEpoch) - 1;
+    const judged = { validatesStart: true, onWorse: 'rollbackTies', onEnter: 'restoreBest' } as const;
+    return index === 0
+      ? stage
+      : { ...stage, ...judged, rateCheck: { initialSteps: everySteps, everySteps, withinSteps, learningRate: 0.01 } };
+  });
+  return { ...drawn, plan: { ...drawn.plan, stages } };
 }
 
 function localStepsOf(seed: number): number[] {

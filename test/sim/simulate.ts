@@ -161,7 +161,20 @@ function outcomeOf({
     previousTask,
     head,
     stages: stages.map(
-      ({ stage, ended, firstStep, steps, epochsDone, epochs, best, plateau, ranking, rolledBack, subset }) => ({
+      ({
+        stage,
+        ended,
+        firstStep,
+        steps,
+        epochsDone,
+        epochs,
+        best,
+        plateau,
+        ranking,
+        rolledBack,
+        subset,
+        ...more
+      }) => ({
         stage,
         ended,
         firstStep,
@@ -172,6 +185,8 @@ function outcomeOf({
         ranking,
         rolledBack,
         subset,
+        start: more.start,
+        restarts: more.restarts,
         epochs: epochs.map(({ trainSeconds: _, seconds: __, reducedBytes: ___, ...metrics }) => metrics),
       }),
     ),

@@ -71,7 +71,8 @@ export function computeGradient(
     fillTensor(entry, { ...place, tensor, count, values: valuesOf(entry.name), target });
   }
   if (hasNan(place)) target[mixed(step, shard, 4) % target.length] = Number.NaN;
-  const loss = Math.abs(signed(mixed(step, shard, 5))) * count;
+  // All shards share a factor, so that the loss sometimes rises enough to restart a stage.
+  const loss = Math.abs(signed(mixed(step, shard, 5))) * count * 2 ** (mixed(step, 0, 8) % 4);
   const correct = mixed(step, shard, 6) % (count + 1);
   return { loss, correct };
 }

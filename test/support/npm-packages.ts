@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
+import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { repositoryRoot } from '../../services/setup/locations.mjs';
 import { withLock } from '../../services/setup/lock.mjs';
@@ -17,7 +17,10 @@ export async function installedPackages(packages: readonly string[]): Promise<st
     const part = `${folder}.part`;
     await rm(part, { recursive: true, force: true });
     const flags = ['--ignore-scripts', '--legacy-peer-deps', '--prefer-offline', '--no-audit', '--no-fund'];
-    await run('npm', ['install', ...flags, '--prefix', part, ...packages]);
+    // With --prefix, npm would ignore its global configuration, which may name the registry and its certificates.
+    await mkdir(part);
+    await writeFile(path.join(part, 'package.json'), '{}');
+    await run('npm', ['install', ...flags, ...packages], { cwd: part });
     await rename(part, folder);
   });
   return path.join(folder, 'node_modules');

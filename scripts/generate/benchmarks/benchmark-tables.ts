@@ -11,7 +11,7 @@ import { largeVideoTable, videoPlanTable } from './large-video-table.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
 import { monitoringTable } from './monitoring-table.ts';
 import { parity } from './parity-table.ts';
-import { loraRecipeTable, qualityTable, unfreezingTable } from './quality-tables.ts';
+import { loraRecipeTable, qualityTable, unfreezingTable, videoLoraTable } from './quality-tables.ts';
 import { rooflineTable } from './roofline-table.ts';
 import { sourcesText, storedResults, versionsOf } from './stored-results.ts';
 import { type Summary, summaries } from './summary-tables.ts';
@@ -30,6 +30,7 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   quality: qualityTable,
   unfreezing: unfreezingTable,
   'lora-recipe': loraRecipeTable,
+  'video-lora': videoLoraTable,
   roofline: rooflineTable,
   'large-video': largeVideoTable,
   'video-plan': videoPlanTable,

@@ -1,4 +1,4 @@
-// The README's figures for the large video job: its cost, its scaling, and the accuracy on all video datasets.
+// The README's figures for the large video job: its cost, its scaling, and the accuracy on the video datasets.
 
 import type { RooflineResult } from '../../../bench/compile/roofline.ts';
 import { meanOf, percentage } from '../../../bench/harness/statistics.ts';
@@ -62,13 +62,13 @@ function speedupRow(results: readonly LargeVideoResult[]): Row {
 function accuracyRow(results: readonly QualityResult[]): Row {
   const accuracyOf = ({ runs }: QualityResult): number => meanOf(runs.map(({ accuracy }) => Number(accuracy)));
   const isBaseline = ({ method }: QualityResult): boolean => method !== 'thaw' && method !== 'head';
-  const byDataset = [...datasets.filter(({ recipe }) => recipe === recipes.videos), ...newDomainDatasets].map(
-    ({ name }) => results.filter(({ dataset }) => dataset === name),
-  );
+  const byDataset = [...datasets.filter(({ recipe }) => recipe === recipes.videos), ...newDomainDatasets]
+    .map(({ name }) => results.filter(({ dataset }) => dataset === name))
+    .filter((own) => own.some(({ method }) => method === 'thaw'));
   const thaw = byDataset.map((own) => found(own, ({ method }) => method === 'thaw'));
   const best = byDataset.map((own) => Math.max(...own.filter(isBaseline).map(accuracyOf)));
   return [
-    `Mean test accuracy on all ${byDataset.length} video datasets`,
+    `Mean test accuracy on ${byDataset.length} video datasets`,
     ...[thaw.map(accuracyOf), best].map((accuracies) => `${percentage(meanOf(accuracies))}%`),
     versionsOf(...thaw),
   ];

@@ -8,12 +8,13 @@ import {
   newDomainDatasets,
   recipes,
 } from '../../../bench/quality/datasets.ts';
-import { type LoraRecipeResult, recipeCases, recipeVariants } from '../../../bench/quality/lora-recipe.ts';
+import type { LoraRecipeResult } from '../../../bench/quality/lora-recipe.ts';
+import { recipeTrials } from '../../../bench/quality/lora-trials.ts';
 import { newDomainMethods } from '../../../bench/quality/new-domain.ts';
 import { type QualityResult, videoBackbones } from '../../../bench/quality/quality.ts';
 import type { UnfreezingResult } from '../../../bench/quality/unfreezing.ts';
+import { type VideoLoraResult, videoLoraCases } from '../../../bench/quality/video-lora.ts';
 import { tableOf } from '../markdown-table.ts';
-import { found } from './cells.ts';
 import { versionsOf } from './stored-results.ts';
 
 /** The mean of a metric over the seeds, in percent. */
@@ -96,22 +97,29 @@ export function unfreezingTable(results: readonly UnfreezingResult[]): string {
   return tableOf(['dataset', ...Object.values(unfreezingMethods), "probe's CPU time", "default's CPU time"], rows);
 }
 
-/** Each cell is the accuracy and the loss on the held-out clips. */
+/** One row per measured trial, with its differences from the base. The scores are the accuracy and the loss on the held-out clips. */
 export function loraRecipeTable(results: readonly LoraRecipeResult[]): string {
-  const resultsOf = (wanted: string) =>
-    Object.keys(recipeCases).map((name) =>
-      found(results, ({ dataset, method }) => dataset === name && method === wanted),
-    );
-  const cell = ({ accuracy, loss }: LoraRecipeResult['lora']) => `${percentage(accuracy)}% / ${loss.toFixed(2)}`;
-  const defaults = resultsOf('default');
-  return tableOf(
-    ['variant', ...defaults.map(({ dataset, clips }) => `${dataset}, ${clips} clips`)],
-    [
-      ['head only', ...defaults.map(({ head }) => cell(head))],
-      ...Object.entries(recipeVariants).map(([name, { title }]) => [
-        title,
-        ...resultsOf(name).map(({ lora }) => cell(lora)),
-      ]),
-    ],
+  const scores = ({ accuracy, loss }: LoraRecipeResult['lora']) => `${percentage(accuracy)}% / ${loss.toFixed(2)}`;
+  const rows = Object.entries(recipeTrials).flatMap(([name, trials]) =>
+    Object.entries(trials).flatMap(([wanted, differences]) => {
+      const trial = results.find(({ dataset, method }) => dataset === name && method === wanted);
+      if (!trial) return [];
+      const { head, lora, trainLosses, cpuSeconds } = trial;
+      const changes = Object.entries(differences).map(([key, value]) => `${key} ${value}`);
+      const lastLoss = trainLosses.at(-1)?.toFixed(2) ?? '–';
+      return [[name, changes.join(', ') || 'none', scores(head), scores(lora), lastLoss, `${cpuSeconds} s`]];
+    }),
   );
+  return tableOf(['dataset', 'changes', 'head', 'LoRA', 'last training loss', 'CPU time'], rows);
+}
+
+export function videoLoraTable(results: readonly VideoLoraResult[]): string {
+  const rows = Object.entries(videoLoraCases).flatMap(([name, [title]]) => {
+    const result = results.find(({ method }) => method === name);
+    if (!result) return [];
+    const { start, best } = result.validation ?? {};
+    const scores = [start, best, result.test].map((score) => (score === undefined ? '–' : percentage(score)));
+    return [[title, ...scores, result.validation ? String(result.restarts) : '–']];
+  });
+  return tableOf(['job', 'validation before LoRA', 'after LoRA', 'test', 'restarts'], rows);
 }

@@ -30,11 +30,9 @@ import {
   afterLastStage,
   continueAfterEpoch,
   continueAfterRanking,
-  continueEpoch,
   enterNextStage,
   evaluateEpoch,
   evaluatePreviousTask,
-  evaluateSubset,
   exportResult,
   isBaselineTest,
   measureSource,
@@ -43,7 +41,7 @@ import {
   storeState,
   test,
 } from './stages/progression.ts';
-import { judgeSubset } from './stages/subset-validation.ts';
+import { onStopped, onStopValidated } from './stages/within-epoch.ts';
 import { chosenEpoch } from './state/accepted-stages.ts';
 import { unstoredBestEpoch, withStoredBest } from './state/best-epoch.ts';
 import { cacheStage } from './state/cached-stage.ts';
@@ -59,11 +57,11 @@ import {
   isTerminal,
   type JobState,
   type Result,
-  type StageRecord,
   type StoredState,
   sourceEpoch,
   type TrainWork,
   type Work,
+  withStage,
 } from './state/state.ts';
 
 export function onReport(state: JobState, now: number, from: string, report: Report__Output): Decision {
@@ -141,7 +139,7 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
     case 'storeHalted':
       return onHaltStored(state, now, work, results[work.member] as Result);
     case 'evaluate':
-      if (work.subset) return continueEpoch(withSubsetEvaluated(state, now, results), work.subset.sums);
+      if (work.subset) return onStopValidated(state, now, measured(state, 'validation', results), work.subset.sums);
       if (work.split === 'retention') return onPreviousTaskEvaluated(state, now, results);
       if (isBaselineTest(work)) return onSourceTested(state, now, results);
       if (work.isOfServed) return onServedTested(state, now, results);
@@ -179,7 +177,7 @@ function onTrained(state: JobState, now: number, train: TrainWork, trained: read
   const difference = describeDivergence(names, trained.map(describeReportedState));
   if (difference) return failWith(state, now, 'StateDiverged', `after step ${lastStep}, ${difference}`);
   const reached = { ...state, cursor: { ...state.cursor, step: lastStep }, resumed: { ...state.resumed, at: null } };
-  if (!isEpochOver) return evaluateSubset(reached, trained[0]?.sums ?? noSums);
+  if (!isEpochOver) return onStopped(reached, now, trained[0]?.sums ?? noSums);
   const epoch = epochRecord(state, now, trained);
   const stage = currentStage(state);
   const changes = {
@@ -248,14 +246,6 @@ function onEvaluated(state: JobState, now: number, results: readonly Result[]): 
   const last = epochs.at(-1) as EpochRecord;
   const next = withStage(state, { epochs: [...epochs.slice(0, -1), { ...last, validation }] });
   return state.plan.retention ? evaluatePreviousTask(next, { isBefore: false }) : onMeasured(next, now);
-}
-
-function withSubsetEvaluated(state: JobState, now: number, results: readonly Result[]): JobState {
-  const { stage, epoch, step } = state.cursor;
-  const [before, validation] = [currentStage(state).subset, measured(state, 'validation', results)];
-  const subset = judgeSubset(stagePlan(state, stage), before, { step, latest: validation });
-  const entry = { stage, epoch, step, validation, ...(before && { baseline: before.baseline }) };
-  return record(withStage(state, { subset }), now, { kind: 'subsetEvaluated', ...entry });
 }
 
 function measured(state: JobState, split: EvaluatedSplit, results: readonly Result[]): Metrics {
@@ -408,8 +398,4 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
   };
   const logged = record(tested, now, { kind: 'tested', test: metrics, epoch });
   return state.storesAfterTest ? storeState(logged, 'end of a stage') : exportResult(logged);
-}
-
-function withStage(state: JobState, changes: Partial<StageRecord>): JobState {
-  return { ...state, stages: [...state.stages.slice(0, -1), { ...currentStage(state), ...changes }] };
 }

@@ -8,7 +8,7 @@ import type { Coordinator } from '../runtime/coordinator.ts';
 export function learningMetrics(registry: Registry, coordinator: Coordinator): void {
   labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_metric',
-    help: 'Latest value of a metric such as loss or accuracy, by split: train, validation, subset (validation within an epoch), test or retention (previous task).',
+    help: 'Latest value of a metric such as loss or accuracy, by split: train, smoothed (moving average of the training loss), validation, subset (validation within an epoch), test or retention (previous task).',
     labelNames: ['set', 'metric'],
     read: () =>
       Object.entries(coordinator.metrics()).flatMap(([set, values]) =>
@@ -57,8 +57,18 @@ function stageMetrics(registry: Registry, coordinator: Coordinator): void {
   });
   labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_stage_metric_change',
-    help: "Change of each stage's main validation metric against the last accepted stage. Absent for the first stage.",
+    help: "Change of each stage's main validation metric against its initial model or the last accepted stage. Absent for the first stage.",
     labelNames,
     read: () => read('change'),
+  });
+  labeledCallbackGauge(registry, {
+    name: 'thaw_coordinator_stage_restarts',
+    help: 'Number of times that a stage has started again at a lower learning rate. Absent for stages without a restart.',
+    labelNames: ['number', 'stage'],
+    read: () =>
+      coordinator.state.stages.flatMap(({ stage, restarts }) => {
+        const labels = { number: String(stage + 1), stage: coordinator.state.plan.stages[stage]?.name ?? '' };
+        return restarts ? [[labels, restarts.length] as const] : [];
+      }),
   });
 }

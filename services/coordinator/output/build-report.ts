@@ -98,7 +98,7 @@ function previousTaskReport({ previousTask, plan, stages, test }: JobState): { r
 }
 
 function stageReport(state: JobState, stage: StageRecord): StageReport {
-  const { epochs, best, reused, endedAt, rolledBack } = stage;
+  const { epochs, best, reused, endedAt, rolledBack, restarts, start } = stage;
   const bestEpoch = epochs.find(({ epoch }) => epoch === best?.epoch);
   const { name = '', metric = 'loss' } = state.plan.stages[stage.stage] ?? {};
   const gain = stageGain(state, stage);
@@ -108,6 +108,8 @@ function stageReport(state: JobState, stage: StageRecord): StageReport {
     epochs: stage.epochsDone,
     ended: stage.ended ?? '',
     ...(rolledBack && { rolledBack }),
+    ...(restarts && { restarts }),
+    ...(start && { start }),
     seconds: stageSeconds(stage),
     reused: reused && { ...reused, trainedAt: new Date(endedAt ?? 0).toISOString() },
     best: { epoch: best?.epoch ?? 0, metric, value: best?.value ?? 0 },

@@ -13,11 +13,10 @@ import { csvText } from '@thaw/common/text/csv-text.ts';
 import type { Search } from '@thaw/datasets/near-duplicates/background-search.ts';
 import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/graph/adapters/merge-adapters.ts';
-import { initialHeadWeights } from '@thaw/graph/head.ts';
 import { withoutPackedAttention } from '@thaw/graph/packed-attention.ts';
 import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
 import { foldStandardization, withoutStandardization } from '@thaw/graph/standardization.ts';
-import { chosenModel } from '@thaw/job/chosen-model.ts';
+import { chosenModel, seededWeights } from '@thaw/job/chosen-model.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';
 import { writeForPeft } from '@thaw/models/peft/peft-files.ts';
 import { possibleFormats, withReadable } from '@thaw/models/require-formats.ts';
@@ -107,9 +106,7 @@ export function resultExporter(options: ExportOptions): ResultExporter {
 /** The job with the model of the exported stage: the chosen head, and no adapters if their stage was rolled back. */
 function asTrained(prepared: PreparedJob, state: JobState): PreparedJob {
   const { job, graph } = state.head ? chosenModel(prepared, state.head) : prepared;
-  const weights = state.head
-    ? new Map([...prepared.weights, ...initialHeadWeights(graph, job.train.seed)])
-    : prepared.weights;
+  const weights = state.head ? new Map([...prepared.weights, ...seededWeights({ job, graph })]) : prepared.weights;
   return { ...prepared, job, graph: stageGraph(graph, job.stages[chosenWeights(state).stage] ?? {}), weights };
 }
 

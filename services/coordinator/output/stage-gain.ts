@@ -12,7 +12,7 @@ export function stageGain({ plan, stages }: JobState, stage: StageRecord): Stage
   const value = bestValue(stage, metric);
   if (value === undefined) return null;
   const accepted = stages.findLast((earlier) => earlier.stage < stage.stage && !earlier.rolledBack);
-  const before = accepted && bestValue(accepted, metric);
+  const before = stage.start?.[metric] ?? (accepted && bestValue(accepted, metric));
   return { metric, value, change: before === undefined ? null : value - before };
 }
 

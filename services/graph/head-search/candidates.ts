@@ -2,7 +2,7 @@
 
 import type { Graph } from '../graph.ts';
 import type { Layer } from '../layers/layer.ts';
-import { cutPointsOf } from '../stages/blocks.ts';
+import { blockEnds, cutPointsOf } from '../stages/blocks.ts';
 import type { ClipPooling } from './clip-pooling.ts';
 
 export interface HeadSearch {
@@ -58,9 +58,4 @@ export function withBlocksUpTo(graph: Graph, cut: string): Graph | null {
     .slice(to + 1)
     .map((layer) => ({ ...layer, inputs: layer.inputs.map((input) => (input === last.path ? kept.path : input)) }));
   return { ...graph, layers: [...graph.layers.slice(0, from + 1), ...tail] };
-}
-
-/** The last layer of each block, by Thaw's naming scheme for transformers. */
-function blockEnds({ layers }: Graph): Layer[] {
-  return layers.filter(({ path, outputShape }) => outputShape.length === 2 && /\/block_\d+_add2$/.test(path));
 }

@@ -33,6 +33,11 @@ export function blocksOf(graph: Graph): Block[] {
   return blocks.map(({ name, layers }) => ({ name, layers: layers.map(({ path }) => path) }));
 }
 
+/** The last layer of each block, by Thaw's naming scheme for transformers. */
+export function blockEnds({ layers }: Graph): Layer[] {
+  return layers.filter(({ path, outputShape }) => outputShape.length === 2 && /\/block_\d+_add2$/.test(path));
+}
+
 /** Returns the cut points: the layers after which only one tensor is live. */
 export function cutPointsOf({ layers }: Pick<Graph, 'layers'>): string[] {
   return segmentsOf(layers).map((segment) => (segment.at(-1) as Layer).path);

@@ -103,6 +103,12 @@ export function stageRateMax(stage: ResolvedStage, spec: JobSpec, shards: number
   return isShort ? Number.POSITIVE_INFINITY : localLearningRateMax(shards);
 }
 
+/** The local steps of a stage that trains only adapters and the head, for a preset that builds that stage itself. */
+export function adapterRounds(stage: ResolvedStage, facts: ScheduleFacts): Partial<ResolvedStage> {
+  const { localSteps } = rounds(stage, facts, 1, adapterLocalStepsMax) ?? stage;
+  return localSteps ? { localSteps, normalizesRounds: true } : {};
+}
+
 function rounds(stage: ResolvedStage, facts: ScheduleFacts, index: number, localStepsMax: number) {
   const { task, train } = facts.spec;
   if (!takesLocalSteps(stage, facts) || (train.schedule?.stages?.[index]?.localSteps ?? train.localSteps)) return null;
@@ -119,7 +125,7 @@ function shardFactor({ spec, shards }: ScheduleFacts): number {
   return shards / baseShards(spec.data);
 }
 
-function epochSteps(microBatch: number, { trainSamples, shards }: ScheduleFacts): number {
+export function epochSteps(microBatch: number, { trainSamples, shards }: ScheduleFacts): number {
   return Math.ceil(trainSamples / (shards * microBatch));
 }
 

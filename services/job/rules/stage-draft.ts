@@ -34,6 +34,11 @@ export interface ScheduleFacts extends RuleContext, StageFacts {
 
 export type StageRule = Rule<Stages, ScheduleFacts>;
 
+/** The optimizer's learning rate if the job file sets none. */
+export function defaultLearningRate({ usualRate = 1e-3 }: Pick<StageFacts, 'usualRate'>): number {
+  return usualRate;
+}
+
 /** Builds a rule's `apply` from the changes to one stage. */
 export function eachStage(
   change: (stage: ResolvedStage, facts: ScheduleFacts, index: number) => Partial<ResolvedStage> | null,

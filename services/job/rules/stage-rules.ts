@@ -2,17 +2,21 @@
 
 import { allAdapters } from '@thaw/graph/stages/select.ts';
 import { includesWarmup } from '@thaw/schedule/learning-rate.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { labelRulesOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { baseShards } from '../schema/data.ts';
 import { defaultEpochs, defaultPreset } from '../schema/train.ts';
+import { fewClipsRate } from './earlier-video-recipe.ts';
 import { fineTuningStage, nerStage } from './fine-tuning-stage.ts';
 import { largeDatasetRules } from './large-dataset.ts';
 import { probeLearningRate, trainsHeadFirst } from './linear-probe.ts';
-import { fewClipsRate, loraClipping, loraHeadRate, loraStage } from './lora-preset.ts';
+import { loraClipping, loraHeadRate, loraStage } from './lora-preset.ts';
 import { presetStages } from './presets.ts';
+import { applyRules } from './rule.ts';
 import type { ScheduleFacts, StageRule } from './stage-draft.ts';
 import { eachStage, halfEpochWarmup, resolveStage, stopOn } from './stage-draft.ts';
 import { subsetValidation } from './subset-validation.ts';
+import { headStageFacts, videoLoraStage } from './video-recipe.ts';
 
 /** Adam learning rates for fine-tuning all pretrained layers (Devlin et al., 2019, for transformers). */
 export function fineTuningRate(isTransformer: boolean | undefined): number {
@@ -96,7 +100,7 @@ export const gentleUnfreezing: StageRule = {
   }),
 };
 
-export const stageRules: readonly StageRule[] = [
+const generalRules: readonly StageRule[] = [
   presetExpansion,
   headPatience,
   probeRate,
@@ -108,8 +112,16 @@ export const stageRules: readonly StageRule[] = [
   ...largeDatasetRules,
   loraHeadRate,
   fewClipsRate,
-  subsetValidation,
 ];
+const videoRules: readonly StageRule[] = [videoLoraStage, subsetValidation];
+
+export const stageRules = [...generalRules, ...videoRules];
+
+/** The job file's stages or those of its preset, after all rules. */
+export function stagesOf(facts: ScheduleFacts): readonly ResolvedStage[] {
+  const written = (facts.spec.train.schedule?.stages ?? []).map((stage) => resolveStage(stage, facts));
+  return applyRules(videoRules, applyRules(generalRules, { stages: written }, headStageFacts(facts)), facts).stages;
+}
 
 /** Packing can turn hundreds of conversations into a few sequences, and learning the response format takes about 100 steps. */
 function chatEpochs({ spec, trainSamples, microBatch }: ScheduleFacts): number {

@@ -13,7 +13,7 @@ export const subsetValidation: StageRule = {
   since: 6,
   when: 'a video job has 48,000 training clips or more, in a stage with rollback that starts from the best epoch',
   sets: 'a validation on 1,024 fixed clips about every 16,000 training clips, which ends a harmful stage',
-  why: 'An epoch takes hours.',
+  why: 'An epoch takes a GPU about an hour.',
   apply: eachStage(({ onWorse, onEnter, batchNorm }, { spec, trainSamples }, index) => {
     const intervals = Math.floor(trainSamples / intervalSamplesMin);
     // The stage's initial model is its baseline, so it must be the one that a rollback would export.

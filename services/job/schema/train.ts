@@ -90,7 +90,9 @@ export const scheduleSchema = z
           'blocks, one at a time by relative gradient norm. In a language model, the last two blocks replace ' +
           'the head.',
       ),
-    epochs: count('Maximum epochs per stage of the preset or the default schedule.').optional(),
+    epochs: count(
+      "Maximum epochs per stage of the preset or the default schedule. In a video job with lp-lora, it applies only to the LoRA stage, as does the optimizer's learning rate.",
+    ).optional(),
     stages: z.array(stageSchema).min(1).max(64).optional().describe('The stages, in order.'),
   })
   .describe(

@@ -83,6 +83,19 @@ export interface RolledBack {
   readonly toEpoch: number | null;
 }
 
+/** An attempt at a stage that was abandoned, because its learning rate was too high. */
+export interface StageRestart {
+  /** The attempt's last step, and its number of steps. */
+  readonly step: number;
+  readonly steps: number;
+  /** The loss at the attempt's start, and its training loss before the restart. */
+  readonly initialLoss: number;
+  readonly loss: number;
+  /** The peak learning rates of this attempt and of the next one. */
+  readonly learningRate: number;
+  readonly nextLearningRate: number;
+}
+
 export interface Ranking {
   readonly samples: number;
   /** Blocks in unfreezing order. */

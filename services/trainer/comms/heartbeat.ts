@@ -28,6 +28,7 @@ export function heartbeat(board: ProgressBoard, { waitingFor, bucketProblem, rev
     ...(board.isWaiting() && { awaitsInput: true }),
     bucketProblem: bucketProblem ?? '',
     metrics: { loss: board.get('loss'), ...(!Number.isNaN(accuracy) && { accuracy }) },
+    ...(board.get('smoothedSamples') > 0 && { smoothedLoss: board.get('smoothedLoss') }),
     learningRate: board.get('learningRate'),
     gradientNorm: board.get('gradientNorm'),
     samplesPerSecond: board.get('samplesPerSecond'),

@@ -40,6 +40,9 @@ const metricFields = [
   // Number of calls to tick(), which shows that the trainer is not stalled.
   'ticks',
   'loss',
+  // Moving average of the loss, and the number of samples that it covers.
+  'smoothedLoss',
+  'smoothedSamples',
   'accuracy',
   'learningRate',
   'gradientNorm',

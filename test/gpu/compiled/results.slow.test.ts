@@ -30,7 +30,7 @@ it('a compiled job has the same weights on one trainer, and on three without a c
   });
   await thawOutput(['run', 'job.yaml', '--out', 'alone'], { cwd, env: await machine('first') });
 
-  const [env, hold] = [await machine('second'), await holdAfterOutput(cwd, '"kind":"epochEvaluated"', 4)];
+  const [env, hold] = [await machine('second'), await holdAfterOutput(cwd, '"kind":"epochEvaluated","stage":1')];
   const uncached = ['--trainers', '3', '--set', 'trainers.cache={memory: "0", disk: "0"}'];
   const killed = await startThaw(['run', 'job.yaml', '--out', 'three', '--json', ...uncached], {
     cwd,

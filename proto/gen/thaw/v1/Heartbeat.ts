@@ -26,10 +26,12 @@ export interface Heartbeat {
   'deviceCall'?: (number | string | Long);
   'awaitsInput'?: (boolean);
   'isCompiling'?: (boolean);
+  'smoothedLoss'?: (number | string);
   '_usage'?: "usage";
   '_deviceCall'?: "deviceCall";
   '_awaitsInput'?: "awaitsInput";
   '_isCompiling'?: "isCompiling";
+  '_smoothedLoss'?: "smoothedLoss";
 }
 
 export interface Heartbeat__Output {
@@ -55,8 +57,10 @@ export interface Heartbeat__Output {
   'deviceCall'?: (number);
   'awaitsInput'?: (boolean);
   'isCompiling'?: (boolean);
+  'smoothedLoss'?: (number);
   '_usage'?: "usage";
   '_deviceCall'?: "deviceCall";
   '_awaitsInput'?: "awaitsInput";
   '_isCompiling'?: "isCompiling";
+  '_smoothedLoss'?: "smoothedLoss";
 }

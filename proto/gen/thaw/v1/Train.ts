@@ -2,6 +2,7 @@
 
 import type { EpochSums as _thaw_v1_EpochSums, EpochSums__Output as _thaw_v1_EpochSums__Output } from '../../thaw/v1/EpochSums.ts';
 import type { StateTransfer as _thaw_v1_StateTransfer, StateTransfer__Output as _thaw_v1_StateTransfer__Output } from '../../thaw/v1/StateTransfer.ts';
+import type { Restarts as _thaw_v1_Restarts, Restarts__Output as _thaw_v1_Restarts__Output } from '../../thaw/v1/Restarts.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Train {
@@ -18,7 +19,9 @@ export interface Train {
   'restoring'?: (number)[];
   'transfer'?: (_thaw_v1_StateTransfer | null);
   'stopStep'?: (number | string | Long);
+  'restarts'?: (_thaw_v1_Restarts | null);
   '_stopStep'?: "stopStep";
+  '_restarts'?: "restarts";
 }
 
 export interface Train__Output {
@@ -35,5 +38,7 @@ export interface Train__Output {
   'restoring': (number)[];
   'transfer': (_thaw_v1_StateTransfer__Output | null);
   'stopStep'?: (number);
+  'restarts'?: (_thaw_v1_Restarts__Output | null);
   '_stopStep'?: "stopStep";
+  '_restarts'?: "restarts";
 }

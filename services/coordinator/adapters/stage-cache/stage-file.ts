@@ -11,10 +11,11 @@ import type {
   Ranking,
   Retention,
   RolledBack,
+  StageRestart,
 } from '@thaw/tasks/evaluation/measurements.ts';
 import { z } from 'zod';
 import { migrateSchedule } from '../../core/state/migrate.ts';
-import type { StageRecord, StageResult, StoredState } from '../../core/state/state.ts';
+import type { LossRecord, StageRecord, StageResult, StoredState } from '../../core/state/state.ts';
 
 const stageFileVersion = 2;
 
@@ -49,6 +50,24 @@ const rolledBack = z.strictObject({
   maxDrop: z.exactOptional(z.number()),
   toEpoch: z.number().nullable(),
 } satisfies Fields<RolledBack>) satisfies z.ZodType<RolledBack>;
+
+const restart = z.strictObject({
+  step: z.number(),
+  steps: z.number(),
+  initialLoss: z.number(),
+  loss: z.number(),
+  learningRate: z.number(),
+  nextLearningRate: z.number(),
+} satisfies Fields<StageRestart>) satisfies z.ZodType<StageRestart>;
+
+const losses = z.strictObject({
+  step: z.number(),
+  count: z.number(),
+  total: z.number(),
+  initial: z.number(),
+  latest: z.number(),
+  strikes: z.number(),
+} satisfies Fields<LossRecord>) satisfies z.ZodType<LossRecord>;
 
 const epoch = z.strictObject({
   epoch: z.number(),
@@ -104,6 +123,9 @@ const fields = z.strictObject({
   subset: z.exactOptional(
     z.strictObject({ baseline: metrics, latest: metrics, step: z.number(), strikes: z.number() }),
   ),
+  start: z.exactOptional(metrics),
+  losses: z.exactOptional(losses),
+  restarts: z.exactOptional(z.array(restart)),
   entry: z.exactOptional(stored),
   rolledBack: z.exactOptional(rolledBack),
   ranking: z.exactOptional(ranking),

@@ -44,10 +44,15 @@ export function rewound(checkpoint: Checkpoint, plan: StagePlan, shown?: ShownEp
   const plateau =
     plan.advanceOn && value != null ? nextPlateau(plan.advanceOn, null, value) : initialPlateau(plan, earlier);
   const subset = stage.subset && { ...stage.subset, latest: stage.subset.baseline, step, strikes: 0 };
+  // The checks of the loss start again with the first epoch.
+  const { losses: _, ...unchecked } = stage;
   const schedule = {
     ...checkpoint.schedule,
     cursor: { ...cursor, epoch, epochInStage: epochsDone, step, epochStartedAt: checkpoint.at },
-    stages: [...earlier, { ...stage, steps, epochsDone, epochs, plateau, best, ...(subset && { subset }) }],
+    stages: [
+      ...earlier,
+      { ...(best ? stage : unchecked), steps, epochsDone, epochs, plateau, best, ...(subset && { subset }) },
+    ],
     latestState: state,
   };
   return { ...checkpoint, state, step, sums: noSums, schedule };

@@ -23,7 +23,7 @@ export function fail(state: JobState, now: number, { message, ...which }: JobFai
 /** An error that asks for a new run is about the frozen features, which no learning rate changes. */
 function divergenceRemedy({ plan, cursor }: JobState, code: ErrorCode, message: string): string {
   const setting = plan.lowerRates?.[cursor.stage];
-  if (code !== 'NonFinite' || setting === undefined || message.endsWith('start a new run')) return '';
+  if (code !== 'NonFinite' || !setting || message.endsWith('start a new run')) return '';
   return `. To lower the learning rate, ${setting}`;
 }
 

@@ -119,7 +119,7 @@ export function jobProgress(
 }
 
 export type MetricsBySplit = Readonly<
-  Record<'train' | 'validation' | 'subset' | 'test' | 'retention', Readonly<Record<string, number>>>
+  Record<'train' | 'smoothed' | 'validation' | 'subset' | 'test' | 'retention', Readonly<Record<string, number>>>
 >;
 
 /**
@@ -128,8 +128,13 @@ export type MetricsBySplit = Readonly<
  */
 export function metricsBySplit(state: JobState, heartbeats: readonly Heartbeat__Output[]): MetricsBySplit {
   const epochs = state.stages.flatMap((stage) => stage.epochs);
+  const beat = currentSlowestBeat(state, heartbeats);
+  const train = beat?.metrics ?? byName(state.stages.at(-1)?.epochs.at(-1));
+  // The average is also that of the last steps while an epoch is validated.
+  const smoothedLoss = (beat ?? slowest(heartbeats))?.smoothedLoss ?? train.loss;
   return {
-    train: currentSlowestBeat(state, heartbeats)?.metrics ?? byName(state.stages.at(-1)?.epochs.at(-1)),
+    train,
+    smoothed: smoothedLoss === undefined ? {} : { loss: smoothedLoss },
     validation: byName(lastValidation(state)),
     subset: byName(state.stages.at(-1)?.subset?.latest),
     test: byName(state.test),

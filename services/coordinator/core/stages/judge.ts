@@ -9,7 +9,7 @@ import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { acceptedValue } from '../state/accepted-stages.ts';
 import type { PlateauState, StageRecord } from '../state/state.ts';
-import { harmOf } from './subset-validation.ts';
+import { harmOf, varianceOf } from './subset-validation.ts';
 
 export interface EvaluatedEpoch {
   readonly epoch: number;
@@ -89,11 +89,19 @@ function measured(validation: Metrics, metric: string): number {
   return value;
 }
 
-/** Whether the best epoch of the last of these stages is worse than the previous stage's. */
+/** Whether the best epoch of the last of these stages is worse than its initial model, or else than the previous stage's. */
 export function isWorse({ metric, onWorse }: StagePlan, stages: readonly StageRecord[]): boolean {
-  const best = stages.at(-1)?.best;
-  const value = acceptedValue(stages.slice(0, -1), metric);
+  const { best, start, epochs = [] } = stages.at(-1) ?? {};
+  const value = start?.[metric] ?? acceptedValue(stages.slice(0, -1), metric);
   if (!best || value === undefined) return false;
   if (best.value === value) return onWorse === 'rollbackTies';
-  return isLowerBetter(metric) ? best.value > value : best.value < value;
+  if (isLowerBetter(metric)) return best.value > value;
+  const atBest = epochs.find(({ epoch }) => epoch === best.epoch)?.validation;
+  return best.value < value || Boolean(start && atBest && isChanceLead(metric, start, atBest));
+}
+
+/** The best of several epochs often leads by chance, so a lead within one standard error needs a lower loss too. */
+function isChanceLead(metric: string, start: Metrics, best: Metrics): boolean {
+  const initial = measured(start, metric);
+  return best.loss >= start.loss && measured(best, metric) - initial < Math.sqrt(varianceOf(initial, start.count));
 }

@@ -8,7 +8,6 @@ import { assignParts } from '@thaw/common/data/evaluation-parts.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import { epochsOf, type StagePlan, stepsInEpoch } from '@thaw/job/job-plan.ts';
-import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { Ranking, RolledBack } from '@thaw/tasks/evaluation/measurements.ts';
 import { temperatureGrid } from '@thaw/tasks/objectives/classification/temperature.ts';
 import { withSchedule } from '../checkpoints/checkpoints.ts';
@@ -39,9 +38,10 @@ import {
   type TrainWork,
   type Work,
 } from '../state/state.ts';
+import { epochStops } from './epoch-stops.ts';
 import { endedEarly, isFinishDue, withoutUnvalidatedEpoch } from './finish-early.ts';
 import { initialPlateau, isWorse } from './judge.ts';
-import { epochStops } from './subset-validation.ts';
+import { restartsOf } from './rate-check.ts';
 
 /** Forms a generation from the ready trainers and enters the first untrained stage. */
 export function startTraining(state: JobState, now: number): Decision {
@@ -215,7 +215,8 @@ export function continueEpoch(state: JobState, priorSums: TrainWork['priorSums']
   const stops = epochStops(plan, currentStage(state), { epochFirstStep, lastStep });
   const steps = { firstStep: step + 1, ...stops, stageFirstStep, epochFirstStep, priorSums };
   const all = { restoring: [], checkpointMember: 0, transfer: null };
-  return directTraining(state, { stage, epoch, ...steps, ...entry, ...all });
+  const restarts = restartsOf(state.plan, currentStage(state));
+  return directTraining(state, { stage, epoch, ...steps, ...(restarts && { restarts }), ...entry, ...all });
 }
 
 /** Issues a training directive, or the extraction pass if that is still due. */
@@ -244,14 +245,6 @@ export function evaluateEpoch(state: JobState): Decision {
   return evaluate({ ...state, phase: 'Evaluating', reason: 'validating' }, { split: 'validation', restoreDigest: '' });
 }
 
-/** Validates within an epoch. This takes seconds, so the job's phase stays Training. */
-export function evaluateSubset(state: JobState, sums: EpochSums__Output): Decision {
-  const { subset } = stagePlan(state, state.cursor.stage);
-  invariant(subset !== undefined, 'only a stage with a subset stops within an epoch');
-  const { parts, samples } = subset;
-  return evaluate(state, { split: 'validation', restoreDigest: '', parts, subset: { samples, sums } });
-}
-
 /** Measures the previous task: before training with the pretrained model, afterwards with the weights that members hold. */
 export function evaluatePreviousTask(state: JobState, { isBefore }: { readonly isBefore: boolean }): Decision {
   const reason = isBefore ? 'evaluating the previous task before training' : 'evaluating the previous task';
@@ -272,7 +265,7 @@ interface Evaluation extends Pick<Extract<Work, { kind: 'evaluate' }>, 'subset'>
   readonly stage?: number;
 }
 
-function evaluate(state: JobState, { split, restoreDigest, temperatures = [], ...of }: Evaluation): Decision {
+export function evaluate(state: JobState, { split, restoreDigest, temperatures = [], ...of }: Evaluation): Decision {
   const { stage = state.cursor.stage, isForThresholds, isOfServed, isOfBest, subset } = of;
   const { epoch } = state.cursor;
   const partOwners = assignParts(of.parts ?? state.plan.parts[split] ?? 0, state.generation?.shardOwners ?? []);

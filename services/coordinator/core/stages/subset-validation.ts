@@ -6,7 +6,7 @@ import type { StagePlan } from '@thaw/job/job-plan.ts';
 import { namedMetricsIn } from '@thaw/results/metric-text.ts';
 import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { isLowerBetter } from '@thaw/tasks/tasks.ts';
-import type { StageRecord, SubsetRecord, TrainWork } from '../state/state.ts';
+import type { StageRecord, SubsetRecord } from '../state/state.ts';
 
 /** A strike is a drop by both this share of the baseline's score and this many standard errors. */
 const dropShareMin = 0.1;
@@ -15,18 +15,14 @@ const standardErrorsMin = 3;
 const recoveredShareMin = 0.25;
 const strikesMax = 3;
 
-/** Where the epoch ends, and where it stops before that. A harmful stage's epoch ends at once. */
-export function epochStops(
+/** The step after which the subset is validated next, or null in a stage without one. */
+export function nextSubsetValidation(
   { subset: plan }: StagePlan,
-  stage: StageRecord,
-  { epochFirstStep, lastStep }: Pick<TrainWork, 'epochFirstStep' | 'lastStep'>,
-): Pick<TrainWork, 'lastStep' | 'stopStep'> {
-  const [{ subset }, start] = [stage, epochFirstStep - 1];
-  if (!plan) return { lastStep };
-  if (!subset) return { lastStep, stopStep: start };
-  if (harmOf(stage) !== null) return { lastStep: subset.step };
-  const stopStep = Math.max(start, subset.step) + plan.everySteps;
-  return stopStep < lastStep ? { lastStep, stopStep } : { lastStep };
+  { subset }: StageRecord,
+  epochFirstStep: number,
+): number | null {
+  if (!plan) return null;
+  return subset ? Math.max(epochFirstStep - 1, subset.step) + plan.everySteps : epochFirstStep - 1;
 }
 
 /** Adds the validation after a step. A stage's first one is its baseline. */
@@ -56,6 +52,6 @@ function isStrike(metric: string, { baseline, latest: previous }: SubsetRecord, 
 }
 
 /** The variance of a proportion, which is at least that of one sample's outcome. */
-function varianceOf(score: number, samples: number): number {
+export function varianceOf(score: number, samples: number): number {
   return Math.max(score * (1 - score), 1 / samples) / samples;
 }

@@ -25,6 +25,7 @@ import type {
   Metrics,
   Ranking,
   RolledBack,
+  StageRestart,
 } from '@thaw/tasks/evaluation/measurements.ts';
 import type { Chunks } from '../extraction/chunks.ts';
 import type { Generation, JobEngine, Member, NodeFault } from './member.ts';
@@ -260,9 +261,12 @@ export interface TrainWork {
   readonly epoch: number;
   readonly firstStep: number;
   readonly lastStep: number;
-  /** Set if training stops after this earlier step, for a validation on the subset. */
+  /** Set if training stops after this earlier step, for a validation or a check of the loss. */
   readonly stopStep?: number;
+  /** The first step since the stage's last restart. */
   readonly stageFirstStep: number;
+  /** Set once the stage has restarted. */
+  readonly restarts?: { readonly abandonedSteps: number; readonly rateFactor: number };
   /** The state to load first: a digest, `sourceState` for the pretrained weights, or empty for none. */
   readonly restoreDigest: string;
   /** Incarnations that restore the state while the others hold it; if empty, all restore it, if there is one. */
@@ -322,6 +326,7 @@ export interface StageRecord {
   readonly endedAt: number | null;
   /** Why the stage ended; null while it continues. */
   readonly ended: string | null;
+  /** These exclude the steps that restarts have abandoned. */
   readonly firstStep: number;
   readonly steps: number;
   readonly epochsDone: number;
@@ -329,6 +334,10 @@ export interface StageRecord {
   readonly epochs: readonly EpochRecord[];
   readonly plateau: PlateauState | null;
   readonly subset?: SubsetRecord;
+  /** The validation of the initial model, in a stage that is compared with it. */
+  readonly start?: Metrics;
+  readonly losses?: LossRecord;
+  readonly restarts?: readonly StageRestart[];
   /** The stage's initial state, in jobs that can roll back. */
   readonly entry?: StoredState;
   /** Set if the stage was rolled back. Its metrics remain, but its states are deleted. */
@@ -345,6 +354,19 @@ export interface SubsetRecord {
   readonly latest: Metrics;
   readonly step: number;
   /** The number of consecutive validations that were far below the baseline, and not recovering. */
+  readonly strikes: number;
+}
+
+/** The training loss at the checks of the learning rate, since the stage's last restart. */
+export interface LossRecord {
+  /** The step of the latest check, and the epoch's samples and fixed-point loss up to it. */
+  readonly step: number;
+  readonly count: number;
+  readonly total: number;
+  /** The mean losses at the start and in the latest interval. */
+  readonly initial: number;
+  readonly latest: number;
+  /** The number of consecutive intervals whose loss was far above the initial one. */
   readonly strikes: number;
 }
 
@@ -394,6 +416,11 @@ export function hasUnsavedSteps({ directive, reachedStep, restorePoints }: JobSt
 /** The record of the stage that the cursor is in. */
 export function currentStage(state: JobState): StageRecord {
   return state.stages.at(-1) as StageRecord;
+}
+
+/** Changes the record of the stage that the cursor is in. */
+export function withStage(state: JobState, changes: Partial<StageRecord>): JobState {
+  return { ...state, stages: [...state.stages.slice(0, -1), { ...currentStage(state), ...changes }] };
 }
 
 /** A sync point is an action that all members perform after the same step. */

@@ -2,10 +2,9 @@
 // adapters. All variants share the engine's weights.
 
 import type { Graph } from '@thaw/graph/graph.ts';
-import { initialHeadWeights } from '@thaw/graph/head.ts';
 import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
 import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
-import { chosenModel } from '@thaw/job/chosen-model.ts';
+import { chosenModel, seededWeights } from '@thaw/job/chosen-model.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { EngineModel } from '../../engine/engine.ts';
 import type { JobContext } from './job-context.ts';
@@ -28,7 +27,7 @@ export function stageModel({ context, model }: JobModel, stage: ResolvedStage): 
 /** Replaces the head's weights in the engine, so the planned model can no longer run. */
 export function adoptHead({ context, model }: JobModel, head: HeadCandidate): JobModel {
   const { job, graph } = chosenModel(context, head);
-  const initial = initialHeadWeights(graph, job.train.seed);
+  const initial = seededWeights({ job, graph });
   model.writeWeights(initial);
   const source = new Map([...context.source, ...initial]);
   return { context: { ...context, job, graph, source }, model: model.onGraph(graph) };

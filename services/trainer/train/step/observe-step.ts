@@ -56,7 +56,7 @@ function observeRound(work: Observed, round: ObservedRound, outcome: RoundOutcom
     samplesPerSecond: reduced.count / Math.max(sumOf(roundSeconds), 1e-9),
     ...(metrics &&
       reduced.count > 0 && {
-        loss: reduced.loss / reduced.count + (applied?.penalty ?? 0),
+        ...losses(work, round, reduced.loss / reduced.count + (applied?.penalty ?? 0), reduced.count),
         accuracy: runtime.hasAccuracy ? (metrics.correct ?? 0) / reduced.count : Number.NaN,
       }),
     ...(applied && { learningRate, gradientNorm: applied.gradientNorm }),
@@ -92,6 +92,17 @@ function observeLocalStep(work: Observed, round: ObservedRound, { shard, step }:
 
 function positionOf({ generation, directive }: Observed, step: number) {
   return { generation: generation.number, stage: directive.stage, epoch: directive.epoch, step };
+}
+
+/** With this many samples, the noise of the mean loss is a few percent. */
+const smoothedSamplesMax = 512;
+
+/** The round's loss, and the moving average, which starts again with each stage. */
+function losses({ link: { board }, directive }: Observed, { first }: Round, loss: number, samples: number) {
+  const earlier = first === directive.stageFirstStep ? 0 : board.get('smoothedSamples');
+  const smoothedSamples = Math.max(samples, Math.min(smoothedSamplesMax, earlier + samples));
+  const share = samples / smoothedSamples;
+  return { loss, smoothedLoss: share * loss + (1 - share) * board.get('smoothedLoss'), smoothedSamples };
 }
 
 /** Weight of the latest round in the moving average of step times. */

@@ -39,7 +39,9 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
     ...data,
     clock,
     enter,
-    learningRateAt: (step) => learningRateAt({ ...runtime, stepInStage: step - directive.stageFirstStep }),
+    learningRateAt: (step) =>
+      (directive.restarts?.rateFactor ?? 1) *
+      learningRateAt({ ...runtime, stepInStage: step - directive.stageFirstStep }),
     allReduce(round, local) {
       enter('exchange');
       const step = exchangeNumber(work, round);
@@ -50,11 +52,14 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
   };
 }
 
-/** The collective needs consecutive numbers, so a stage's rounds count on from its first step. */
-function exchangeNumber({ directive: { stageFirstStep, epochFirstStep }, runtime }: EpochWork, round: Round): number {
+/** The collective needs consecutive numbers, so a stage's rounds count on from its first step, also through a restart. */
+function exchangeNumber({ directive, runtime }: EpochWork, round: Round): number {
+  const { stageFirstStep, epochFirstStep, restarts } = directive;
   const localSteps = localStepsOf(runtime.stage);
   if (localSteps === 1) return round.first;
   const earlierEpochs = (epochFirstStep - stageFirstStep) / runtime.stepsPerEpoch;
   const inEpoch = (round.first - epochFirstStep) / localSteps;
-  return stageFirstStep + earlierEpochs * roundsPerEpoch(runtime.stepsPerEpoch, localSteps) + inEpoch;
+  const { abandonedSteps = 0 } = restarts ?? {};
+  const first = stageFirstStep - abandonedSteps + abandonedSteps / localSteps;
+  return first + earlierEpochs * roundsPerEpoch(runtime.stepsPerEpoch, localSteps) + inEpoch;
 }

@@ -9,6 +9,7 @@ import {
   none,
   shortText,
 } from '@thaw/common/text/number-text.ts';
+import { restartText } from '@thaw/results/event-text.ts';
 import { metricDeltaText, metricText, metricTitle } from '@thaw/results/metric-text.ts';
 import type { Metrics, StepParts } from '@thaw/tasks/evaluation/measurements.ts';
 import { isLowerBetter } from '@thaw/tasks/tasks.ts';
@@ -82,7 +83,7 @@ ${factList([
   [
     'optimizer',
     resolved
-      ? `${resolved.optimizer.kind}, learning rate ${shortText(resolved.learningRate)}, ${resolved.curve} schedule`
+      ? `${resolved.optimizer.kind}, learning rate ${shortText(stage.restarts?.at(-1)?.nextLearningRate ?? resolved.learningRate)}, ${resolved.curve} schedule`
       : none,
   ],
   ['epochs', `${stage.epochs}${bestInStage > 0 && bestInStage <= stage.epochs ? `, best: epoch ${bestInStage}` : ''}`],
@@ -92,6 +93,7 @@ ${factList([
   [stage.reused ? 'original time' : 'time', durationWithUnits(stage.seconds)],
   ['gradients reduced', bytesText(bytes)],
   ['ended because', stage.ended],
+  ...(stage.restarts ?? []).map((restart): Fact => ['restarted', restartText(restart)]),
   ...rolledBackFacts(stage),
 ])}</article>`;
 }
@@ -114,7 +116,7 @@ function gainMarkup(data: PageData, stage: Stage, index: number): Markup {
   const { metric } = stage.best;
   const text = (value: number): string => metricText(metric, value);
   const after = stage.best.value;
-  const before = metricsBefore(data, index)?.[metric];
+  const before = (stage.start ?? metricsBefore(data, index))?.[metric];
   const name = `validation ${metricTitle(metric)}`;
   if (before === undefined) {
     return markup`<p class="stat"><b>${text(after)}</b> <span>${name} after the best epoch</span></p>`;

@@ -1,0 +1,115 @@
+// The LoRA recipe of video jobs, on a model that is deeper than its adapters.
+
+import assert from 'node:assert/strict';
+import { rename } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, it } from 'node:test';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { chosenModel } from '@thaw/job/chosen-model.ts';
+import { videoRules } from '@thaw/job/rules/video-recipe.ts';
+import { writeDeepClipModel } from '../../test/support/fixtures/clip-models.ts';
+import { writeFlashClips } from '../../test/support/fixtures/flash-clips.ts';
+import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { prepareJob } from './prepare-job.ts';
+import type { PreparedJob } from './prepared-job.ts';
+
+const folder = await temporaryFolder({ after });
+
+before(async () => {
+  await writeDeepClipModel(path.join(folder, 'model'), 18);
+  for (const clips of [1000, 20_000]) {
+    await writeFlashClips(folder, clips);
+    await rename(path.join(folder, 'flashes.csv'), path.join(folder, `${clips}.csv`));
+  }
+});
+
+function prepare(clips: number, ...set: string[]): Promise<PreparedJob> {
+  const jobText = JSON.stringify({ task: 'videoClassification', model: 'file:model', data: `file:${clips}.csv` });
+  return prepareJob({ jobText, fileName: 'job.yaml', set, baseDir: folder, cacheDirectory: `${folder}/cache` });
+}
+
+/** The first and the last adapted layer, and their number. */
+function adapted({ adapters = [] }: Graph) {
+  return [adapters[0]?.layer, adapters.at(-1)?.layer, adapters.length].join(' ').replaceAll('backbone/', '');
+}
+
+it('the adapters are in the last twelve blocks of the depth that the search chooses', async () => {
+  const prepared = await prepare(1000);
+  const at = (cut: string) => chosenModel(prepared, { cut, pooling: 'mean' }).graph;
+  assert.deepEqual([prepared.graph, at('block_14_add2'), at('block_11_add2'), at('block_5_add2')].map(adapted), [
+    'block_6_query block_17_mlp2 72',
+    'block_3_query block_14_mlp2 72',
+    'patches block_11_mlp2 73',
+    'patches block_5_mlp2 37',
+  ]);
+  assert.deepEqual(at('block_14_add2'), (await prepare(1000, 'model.cut=block_14_add2')).graph);
+});
+
+it('layers that the job file names are adapted at any depth', async () => {
+  const { graph } = await prepare(1000, 'model.adapters.layers=["block_*_value"]');
+  assert.equal(adapted(graph), 'block_0_value block_17_value 18');
+});
+
+for (const field of ['train.seed=2', 'train.mixup={}', 'data.augment=[]']) {
+  it(`the frozen blocks run within the step, on compact copies, with ${field}`, async () => {
+    const { graph, stages } = await prepare(1000, field);
+    assert.deepEqual([stages[1]?.partition.boundary, stages[1]?.stage.readsCopies], [[graph.input], true]);
+  });
+}
+
+it('activation checkpoints also divide the blocks to which the search can move the adapters', async () => {
+  const checkpointsWith = async (...set: string[]) =>
+    (await prepare(1000, 'model.input.size=224', 'train.microBatch=96', ...set)).job.stages[1]?.checkpoints ?? [];
+  const [searched, pinned] = [
+    await checkpointsWith(),
+    await checkpointsWith('model.cut=block_17_add2', 'model.pooling=motion'),
+  ];
+  const blocks = searched.map((layer) => Number(/\d+/.exec(layer)));
+  const gaps = [...blocks, 17].map((block, i) => block - (blocks[i - 1] ?? -1));
+  assert.ok(pinned.length > 0 && searched.length > pinned.length);
+  assert.deepEqual(searched.slice(-pinned.length), pinned);
+  assert.ok(Math.max(...gaps) <= Math.ceil(12 / (pinned.length + 1)));
+});
+
+it("the job file's epochs and learning rate leave the head stage as it is", async () => {
+  const [usual, own] = [
+    await prepare(1000),
+    await prepare(1000, 'epochs=3', 'train.optimizer.adam.learningRate=0.005'),
+  ];
+  assert.deepEqual(own.job.stages, [
+    usual.job.stages[0],
+    { ...usual.job.stages[1], length: { kind: 'epochs', epochs: 3 }, learningRate: 0.005 },
+  ]);
+});
+
+it('the recipe of each version of the defaults', async () => {
+  const recipeOf = async (clips: number, ...set: string[]) => {
+    const { data, train, stages } = (await prepare(clips, ...set)).job;
+    const [{ area }, { learningRate, length, clipNorm, advanceOn }] = [Object(data.augment[1]), Object(stages[1])];
+    return [area[0], learningRate, length.epochs, advanceOn?.patience, clipNorm, train.onNonFinite];
+  };
+  assert.deepEqual(await recipeOf(1000), [0.85, 1e-3, 10, undefined, 1, 'skipRare']);
+  assert.deepEqual(await recipeOf(20_000), [0.85, 1e-3, 5, undefined, 1, 'skipRare']);
+  assert.deepEqual(await recipeOf(1000, 'defaults=6'), [0.5, 5e-4, 5, 3, 1, 'skipRare']);
+  assert.deepEqual(await recipeOf(20_000, 'defaults=6'), [0.7, 1e-3, 5, 3, 1, 'skipRare']);
+  assert.deepEqual(await recipeOf(1000, 'defaults=5'), [0.7, 1e-3, 5, 3, undefined, 'fail']);
+});
+
+it('the checks of the loss end rounds, and precede the end of the first epoch', async () => {
+  for (const prepared of [await prepare(1000), await prepare(20_000)]) {
+    const { rateCheck, localSteps = 1, stepsPerEpoch = 0 } = prepared.plan.stages[1] ?? {};
+    const { initialSteps = 0, everySteps = 0, withinSteps = 0 } = rateCheck ?? {};
+    assert.deepEqual([initialSteps % localSteps, everySteps % localSteps], [0, 0]);
+    assert.ok(initialSteps < everySteps && 10 * everySteps <= withinSteps && withinSteps < stepsPerEpoch);
+  }
+});
+
+it('no rule changes a value that another rule of the recipe has set', async () => {
+  const names = new Set(videoRules.map(({ name }) => name));
+  const { trace = [] } = await prepare(20_000);
+  const paths = trace.flatMap(({ rule, changed }) =>
+    changed.filter((one) => names.has(rule.name) || one.startsWith('stages.1.')),
+  );
+  assert.ok(paths.length > 20);
+  assert.deepEqual(paths, [...new Set(paths)]);
+});
