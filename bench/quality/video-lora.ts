@@ -20,7 +20,7 @@ export interface VideoLoraResult {
 }
 
 const [headOnly, bfloat16] = ['train.schedule.preset=linear-probe', 'trainers.compile=true'];
-const shallow = ['model.cut=block_2_add2', 'model.pooling=motion'];
+const shallow = ['model.cut=block_2_add2', 'model.pooling=ordered'];
 const deep = ['model.cut=patch_grid', 'model.pooling=ordered'];
 
 export const videoLoraCases: Readonly<Record<string, readonly [title: string, ...set: string[]]>> = {

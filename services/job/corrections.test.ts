@@ -45,7 +45,7 @@ for (const schedule of [ownStages, ...presets.map((preset) => `train.schedule.pr
           assert.ok(isAccepted(job, corrected), String(setting));
           assert.ok(
             Number(corrected.stages[stage]?.learningRate) < Number(job.stages[stage]?.learningRate) / 9,
-            setting,
+            String(setting),
           );
         }
       }
