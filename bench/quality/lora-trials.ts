@@ -31,6 +31,7 @@ type Trials = Readonly<Record<string, Partial<RecipeSettings>>>;
 export const recipeTrials: Readonly<Record<'grid' | 'workouts', Trials>> = {
   grid: {
     base: {},
+    'converged-head': { headEpochs: 70 },
     'nine-epochs': { epochs: 9 },
     'no-crops': { areaMin: 1 },
     'slow-head': { headRate: 1, attentionRate: 1 },

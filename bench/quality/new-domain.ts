@@ -51,11 +51,12 @@ interface NewDomainRun extends Pick<Case, 'data' | 'cwd'> {
   readonly out: string;
   /** The fields besides the task, the model and the data. */
   readonly set: readonly string[];
+  readonly env?: NodeJS.ProcessEnv;
 }
 
-export async function trainNewDomain({ data, cwd, out, set }: NewDomainRun): Promise<Report> {
+export async function trainNewDomain({ data, cwd, out, set, env: given }: NewDomainRun): Promise<Report> {
   const cache = path.join(cwd, 'cache');
-  const env = { THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) };
+  const env = { ...given, THAW_CACHE: existsSync(cache) ? cache : await ownCache(cache) };
   const input = { size: inputSizes[path.basename(path.dirname(data))] };
   const job = { task: 'videoClassification', model: { source: model, input }, data };
   await writeFile(path.join(cwd, `${out}.yaml`), JSON.stringify(job));

@@ -20,14 +20,14 @@ export interface VideoLoraResult {
 }
 
 const [headOnly, bfloat16] = ['train.schedule.preset=linear-probe', 'trainers.compile=true'];
-const shallow = ['model.cut=block_2_add2', 'model.pooling=ordered'];
+const shallow = ['model.cut=block_0_add2', 'model.pooling=ordered'];
 const deep = ['model.cut=patch_grid', 'model.pooling=ordered'];
 
 export const videoLoraCases: Readonly<Record<string, readonly [title: string, ...set: string[]]>> = {
-  'shallow-head': ['3 blocks, head only', ...shallow, headOnly],
-  shallow: ['3 blocks, 3 epochs', ...shallow, 'epochs=3'],
-  'five-times': ['the same at five times the rate', ...shallow, 'epochs=3', 'train.optimizer.adam.learningRate=0.005'],
-  rounds: ['the same with 16 shards and 4 local steps', ...shallow, 'epochs=3', 'data.shards=16', 'train.localSteps=4'],
+  'shallow-head': ['1 block, head only', ...shallow, headOnly],
+  shallow: ['1 block', ...shallow],
+  'five-times': ['the same at five times the rate', ...shallow, 'train.optimizer.adam.learningRate=0.005'],
+  rounds: ['the same with 16 shards and 4 local steps', ...shallow, 'data.shards=16', 'train.localSteps=4'],
   'deep-head': ['24 blocks, head only', ...deep, headOnly],
   deep: ['24 blocks, 2 epochs', ...deep, 'epochs=2'],
   'deep-bfloat16': ['the same compiled in bfloat16', ...deep, 'epochs=2', bfloat16],
@@ -38,7 +38,11 @@ export async function benchVideoLora(options: BenchmarkOptions, print: Print): P
   const data = path.join(await fetchDataset(grid, await requirePython(videoPython())), grid.data);
   await inFolder(async (cwd) => {
     for (const [method, [, ...set]] of namedCases(videoLoraCases, options.methods)) {
-      const report = await trainNewDomain({ data, cwd, out: `out-${method}`, set });
+      const compiles = set.includes(bfloat16);
+      // A CPU compiles only when it takes a GPU's role.
+      const env = compiles ? { THAW_TEST_DEVICE_PATH: '1' } : {};
+      const report = await trainNewDomain({ data, cwd, out: `out-${method}`, set, env });
+      if (compiles && report.compilation?.mode !== 'bfloat16') throw new Error(`${method} did not run in bfloat16`);
       const { start, best, restarts = [] } = report.stages[1] ?? {};
       const result = {
         method,

@@ -244,7 +244,7 @@ const stages = [
   ),
   byStage(
     'Gain by stage',
-    "The difference from the stage's initial model, in percentage points for metrics such as accuracy. The first stage has none.",
+    'The difference from the model before the stage, in percentage points for metrics such as accuracy. The first stage has none.',
     'thaw_coordinator_stage_metric_change',
   ),
 ];

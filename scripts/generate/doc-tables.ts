@@ -45,7 +45,8 @@ function ruleTable(): string {
   const rows = allRules.map(({ name, since = 1, until, when, sets, why, yieldsTo = [] }) => {
     const fields = yieldsTo.map((one) => `\`${one.field}\`${one.until ? ` (up to version ${one.until})` : ''}`);
     const condition = fields.length > 0 ? `${when}; not with ${fields.join(', ')}` : when;
-    return [`\`${name}\``, until ? `${since} to ${until}` : `${since}`, condition, sets, why];
+    const versions = until === since ? `only ${since}` : `${since}${until ? ` to ${until}` : ''}`;
+    return [`\`${name}\``, versions, condition, sets, why];
   });
   return tableOf(['rule', 'since', 'when', 'sets', 'why'], rows);
 }

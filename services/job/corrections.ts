@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { allAdapters } from '@thaw/graph/stages/select.ts';
-import type { Optimizer, ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { isRecipeHead, type Optimizer, type ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { valueAt } from './problems.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 import type { JobSpec } from './schema/job.ts';
@@ -104,8 +104,7 @@ export function lowerRateSettings({ train }: JobSpec, { stages }: ResolvedJob): 
   const kind = optimizerKind(train);
   const isSgd = kind === 'sgd' || kind === 'momentum';
   return stages.map(({ select, onEnter, learningRate }, index) => {
-    // The video recipe fits the rate of its head stage to the features.
-    if (!isSgd && stages[index + 1]?.mayRestart) return null;
+    if (!isSgd && isRecipeHead(stages, index)) return null;
     const most = advisedRateMax[isSgd ? 'sgd' : 'adaptive'];
     const lowered = (rate: number): number => Number(Math.min(rate / 10, most).toPrecision(2));
     if (train.schedule?.stages) return `train.schedule.stages[${index}].learningRate=${lowered(learningRate)}`;

@@ -92,3 +92,8 @@ export type Optimizer =
   | { readonly kind: 'rmsprop'; readonly rho: number; readonly epsilon: number; readonly momentum: number };
 
 export type LearningRateSchedule = 'constant' | 'cosine' | 'linear' | 'oneCycle' | 'slantedTriangular';
+
+/** Whether a stage is the video recipe's head. The job file's epochs and adaptive learning rate do not apply to it. */
+export function isRecipeHead(stages: readonly ResolvedStage[], index: number): boolean {
+  return stages[index + 1]?.mayRestart === true;
+}

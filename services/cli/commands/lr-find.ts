@@ -14,7 +14,7 @@ import {
   rangeStepsMin,
   suggestedRate,
 } from '@thaw/schedule/range-test.ts';
-import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { isRecipeHead, type ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { ensureEngine } from '@thaw/terminal/command/ensure-components.ts';
 import { integerBetween } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -50,8 +50,13 @@ async function findRate(world: World, job: string, { from, to, steps }: RateRang
   // The test uses the batch size that the job has once it sets the suggested rate.
   const prepared = await prepareFile(world, job, { keepsDigests: false, overrides: { assumesOptimizer: true } });
   requireLocalData(job, prepared, 'the range test runs');
-  const { points, ended, engineClass } = await trainWithRange(world, prepared, { from, to, steps });
   const stage = prepared.job.stages[0] as ResolvedStage;
+  if (isRecipeHead(prepared.job.stages, 0) && !['sgd', 'momentum'].includes(stage.optimizer.kind))
+    writeText(
+      world.stderr,
+      'warning: this tests the head stage, but train.optimizer sets the rate of the LoRA stage\n',
+    );
+  const { points, ended, engineClass } = await trainWithRange(world, prepared, { from, to, steps });
   return {
     name: prepared.job.name,
     stage: stage.name,

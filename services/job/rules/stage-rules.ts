@@ -113,14 +113,15 @@ const generalRules: readonly StageRule[] = [
   loraHeadRate,
   fewClipsRate,
 ];
-const videoRules: readonly StageRule[] = [videoLoraStage, subsetValidation];
+const videoStageRules: readonly StageRule[] = [videoLoraStage, subsetValidation];
 
-export const stageRules = [...generalRules, ...videoRules];
+export const stageRules = [...generalRules, ...videoStageRules];
 
 /** The job file's stages or those of its preset, after all rules. */
 export function stagesOf(facts: ScheduleFacts): readonly ResolvedStage[] {
   const written = (facts.spec.train.schedule?.stages ?? []).map((stage) => resolveStage(stage, facts));
-  return applyRules(videoRules, applyRules(generalRules, { stages: written }, headStageFacts(facts)), facts).stages;
+  return applyRules(videoStageRules, applyRules(generalRules, { stages: written }, headStageFacts(facts)), facts)
+    .stages;
 }
 
 /** Packing can turn hundreds of conversations into a few sequences, and learning the response format takes about 100 steps. */

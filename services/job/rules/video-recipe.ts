@@ -150,7 +150,7 @@ export const videoRules: readonly RecipeRule[] = [
     name: 'video-adapters',
     since: 7,
     when: 'a video job has `lp-lora`',
-    sets: `rank ${loraRank} in the attention and MLPs of a transformer's last ${adaptedBlocks} blocks, and in its patch embedding if it has no more; or in the last third of a CNN`,
+    sets: `rank ${loraRank} in the attention and MLPs of a transformer's last ${adaptedBlocks} blocks, and in its patch embedding if it has at most ${adaptedBlocks}; or in the last third of a CNN`,
     why: 'Further from the output, the gradient is mostly noise.',
     apply(recipe, { trunk }) {
       if (!hasVideoLora(recipe)) return recipe;

@@ -91,7 +91,7 @@ export const scheduleSchema = z
           'the head.',
       ),
     epochs: count(
-      "Maximum epochs per stage of the preset or the default schedule. In a video job with lp-lora, it applies only to the LoRA stage, as does the optimizer's learning rate.",
+      'Maximum epochs per stage of the preset or the default schedule. In a video job with lp-lora, it applies only to the LoRA stage, as does the learning rate of an optimizer other than SGD.',
     ).optional(),
     stages: z.array(stageSchema).min(1).max(64).optional().describe('The stages, in order.'),
   })

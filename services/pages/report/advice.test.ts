@@ -237,3 +237,10 @@ test('after a rollback, the report suggests augmentation if the model overfitted
   assert.match(after(0.5)?.set?.join() ?? '', /^data.augment/);
   assert.match(after(1.5)?.reason ?? '', /learning rate/);
 });
+
+test("the report suggests no epochs for the video recipe's head, because they would go to the LoRA stage", () => {
+  const stages = stagesOf(...falling(2, 1).stages, { ...overfit, rolledBack: { toEpoch: 3 } });
+  const unconverged = { ...stages, concerns: [{ kind: 'noBetterThanBaseline' }] } as typeof stages;
+  assert.match(adviceFor(withStages({}, {}), unconverged, true)?.set?.join() ?? '', /^epochs=/);
+  assert.equal(adviceFor(withStages({}, { mayRestart: true }), unconverged, true)?.set, undefined);
+});

@@ -6,7 +6,7 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { mainMetric, metricText } from '@thaw/results/metric-text.ts';
 import type { Advice, Report, StageReport } from '@thaw/results/report.ts';
-import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { isRecipeHead, type ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { EpochRecord, Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { isLowerBetter, modalityOf } from '@thaw/tasks/tasks.ts';
 
@@ -119,9 +119,9 @@ function convergenceAdvice(finished: Finished): Advice | null {
 }
 
 function withEpochs({ job, hasPreset, stage }: Finished, epochs: number): Pick<Advice, 'set'> {
-  if (stage.length.kind !== 'epochs') return {};
-  const field =
-    hasPreset || job.stages.length === 1 ? 'epochs' : `train.schedule.stages[${job.stages.indexOf(stage)}].epochs`;
+  const index = job.stages.indexOf(stage);
+  if (stage.length.kind !== 'epochs' || isRecipeHead(job.stages, index)) return {};
+  const field = hasPreset || job.stages.length === 1 ? 'epochs' : `train.schedule.stages[${index}].epochs`;
   return { set: [`${field}=${epochs}`] };
 }
 

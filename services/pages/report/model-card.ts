@@ -253,7 +253,7 @@ function stageRow(job: ResolvedJob, report: Report, index: number): string {
     markdownText(stage.rolledBack ? `${stage.name} (rolled back)` : stage.name),
     shownSelection(job, report, index).map(markdownCode).join(', '),
     resolved?.optimizer.kind ?? '',
-    resolved?.learningRate ?? '',
+    stage.restarts?.at(-1)?.nextLearningRate ?? resolved?.learningRate ?? '',
     stage.epochs,
     stage.steps,
     stage.validation ? validationText(stage.validation) : '',

@@ -85,14 +85,17 @@ export interface RolledBack {
 
 /** An attempt at a stage that was abandoned, because its learning rate was too high. */
 export interface StageRestart {
-  /** The attempt's last step, and its number of steps. */
+  /** The attempt's last step. */
   readonly step: number;
+  /** The attempt's number of steps. */
   readonly steps: number;
-  /** The loss at the attempt's start, and its training loss before the restart. */
+  /** The loss at the attempt's start. */
   readonly initialLoss: number;
+  /** The loss that caused the restart, on the latest training samples or on the validation subset. */
   readonly loss: number;
-  /** The peak learning rates of this attempt and of the next one. */
+  /** The attempt's peak learning rate. */
   readonly learningRate: number;
+  /** The next attempt's peak learning rate. */
   readonly nextLearningRate: number;
 }
 

@@ -42,7 +42,7 @@ export interface FieldOptions {
 export function addFieldOptions(command: Command): Command {
   return command
     .addOption(setOption())
-    .option('--epochs <n>', 'maximum epochs per stage', positiveInteger)
+    .option('--epochs <n>', "maximum epochs per stage, or of a video job's LoRA stage", positiveInteger)
     .addOption(gpusOption());
 }
 

@@ -27,6 +27,9 @@ export function checkpointedGradients(pass: CheckpointedPass): tf.Tensor[] {
     parts.at(-1)?.push(operation);
     if (pass.checkpoints.includes(outputOf(operation))) parts.push([]);
   }
+  const trainedIn = (operations: readonly Operation[]): string[] =>
+    operations.flatMap(weightNames).filter((name) => trainable.has(name));
+  const firstTrained = parts.findIndex((part) => trainedIn(part).length > 0);
   const gradients = new Map<string, tf.Tensor>();
 
   /** Computes the gradients of the parts from `index` on, and returns that of their input. */
@@ -35,10 +38,9 @@ export function checkpointedGradients(pass: CheckpointedPass): tf.Tensor[] {
     const end = outputOf(operations.at(-1) as Operation);
     const forward = (): Tensors => new Map([[end, run(operations, input, trainable).get(end) as tf.Tensor]]);
     const dy = index < parts.length - 1 ? backward(index + 1, forward()) : undefined;
-    const names = operations.flatMap(weightNames).filter((name) => trainable.has(name));
+    if (index < firstTrained) return undefined;
+    const names = trainedIn(operations);
     const keys = [...input.keys(), ...names];
-    // Ranked blocks may all lie in later parts.
-    if (keys.length === 0) return undefined;
     const values = [...input.values(), ...names.map((name) => trainable.get(name) as tf.Tensor)];
     const recompute = (...given: tf.Tensor[]): tf.Tensor => {
       const entries = keys.map((key, i) => [key, given[i] as tf.Tensor] as const);

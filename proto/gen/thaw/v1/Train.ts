@@ -20,8 +20,10 @@ export interface Train {
   'transfer'?: (_thaw_v1_StateTransfer | null);
   'stopStep'?: (number | string | Long);
   'restarts'?: (_thaw_v1_Restarts | null);
+  'stopSamples'?: (number);
   '_stopStep'?: "stopStep";
   '_restarts'?: "restarts";
+  '_stopSamples'?: "stopSamples";
 }
 
 export interface Train__Output {
@@ -39,6 +41,8 @@ export interface Train__Output {
   'transfer': (_thaw_v1_StateTransfer__Output | null);
   'stopStep'?: (number);
   'restarts'?: (_thaw_v1_Restarts__Output | null);
+  'stopSamples'?: (number);
   '_stopStep'?: "stopStep";
   '_restarts'?: "restarts";
+  '_stopSamples'?: "stopSamples";
 }

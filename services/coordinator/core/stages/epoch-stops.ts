@@ -25,8 +25,10 @@ export function epochStops(
   plan: StagePlan,
   stage: StageRecord,
   { epochFirstStep, lastStep }: Pick<TrainWork, 'epochFirstStep' | 'lastStep'>,
-): Pick<TrainWork, 'lastStep' | 'stopStep'> {
+): Pick<TrainWork, 'lastStep' | 'stopStep' | 'stopSamples'> {
   if (stage.subset && harmOf(stage) !== null) return { lastStep: stage.subset.step };
   const stop = nextStop(plan, stage, epochFirstStep);
-  return stop && stop.step < lastStep ? { lastStep, stopStep: stop.step } : { lastStep };
+  if (!stop || stop.step >= lastStep) return { lastStep };
+  const stopSamples = { start: undefined, rateCheck: 0, subset: plan.subset?.samples }[stop.purpose];
+  return { lastStep, stopStep: stop.step, ...(stopSamples !== undefined && { stopSamples }) };
 }

@@ -54,7 +54,7 @@ export function dueRestart(plan: JobPlan, stage: StageRecord): StageRestart | nu
   return subset && harmOf(stage) !== null ? restart(subset.step, subset.baseline.loss, subset.latest.loss) : null;
 }
 
-/** What trainers need to know of the stage's restarts; null without any. */
+/** The effect of the stage's restarts on the trainers' steps and rates; null without any restart. */
 export function restartsOf(plan: JobPlan, stage: StageRecord): TrainWork['restarts'] | null {
   const abandonedSteps = sumOf((stage.restarts ?? []).map(({ steps }) => steps));
   return abandonedSteps > 0 ? { abandonedSteps, rateFactor: rateFactorOf(plan, stage) } : null;

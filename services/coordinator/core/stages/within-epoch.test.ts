@@ -135,3 +135,8 @@ for (const [accuracy, loss, expected] of [
     assert.equal(isWorse(lora, [stage]), expected);
   });
 }
+
+it('members are told that no validation follows a check of the loss', () => {
+  const { stopStep, stopSamples } = started().work('train').train;
+  assert.deepEqual([stopStep, stopSamples], [6, 0]);
+});

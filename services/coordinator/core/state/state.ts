@@ -263,6 +263,8 @@ export interface TrainWork {
   readonly lastStep: number;
   /** Set if training stops after this earlier step, for a validation or a check of the loss. */
   readonly stopStep?: number;
+  /** The number of samples that are validated at that stop, unless all are. */
+  readonly stopSamples?: number;
   /** The first step since the stage's last restart. */
   readonly stageFirstStep: number;
   /** Set once the stage has restarted. */

@@ -28,13 +28,13 @@ export interface FillWork extends Assignment {
 
 export function epochData(work: FillWork): EpochData & { readonly afterValidation: Upcoming } {
   const afterValidation = nextSteps(work);
-  const subset = work.directive.stopStep === undefined ? undefined : work.runtime.stage.subsetValidation;
+  const { stopSamples } = work.directive;
   let validation: SampleRef[] | undefined;
   return {
     fill: () => fillFeatures(work),
     batchesOf: keptBatches(work),
     afterEpoch(count) {
-      validation ??= validationRefs(work, subset?.samples);
+      validation ??= stopSamples === 0 ? [] : validationRefs(work, stopSamples);
       return listedFrom(validation, 0, afterValidation)(count);
     },
     afterValidation,

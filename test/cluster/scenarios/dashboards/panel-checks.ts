@@ -12,6 +12,7 @@ const ofCpuClassifier: Reasons = {
   'job/Error metrics': 'a classifier has no lower-is-better metric other than its loss',
   'job/GPU utilization': 'the job runs on the CPU',
   'job/GPU memory': 'the job runs on the CPU',
+  'job/Stage restarted': 'only the LoRA stage of a video job can restart',
 };
 const nobodyGone: Reasons = {
   'job/Trainer exits': 'no trainer has exited',
