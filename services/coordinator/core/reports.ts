@@ -50,6 +50,7 @@ import { type Decision, followedBy } from './state/events.ts';
 import type { Generation } from './state/member.ts';
 import { allResults, withResult } from './state/pending.ts';
 import { normsProblem, rankBlocks } from './state/ranking.ts';
+import type { StoredState } from './state/stage-record.ts';
 import {
   type Completions,
   currentStage,
@@ -57,7 +58,6 @@ import {
   isTerminal,
   type JobState,
   type Result,
-  type StoredState,
   sourceEpoch,
   type TrainWork,
   type Work,

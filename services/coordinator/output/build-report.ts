@@ -14,7 +14,8 @@ import { evaluatedModel } from '../core/stages/evaluated-model.ts';
 import { noFeatureGain } from '../core/stages/feature-gain.ts';
 import { servingOf } from '../core/state/accepted-stages.ts';
 import { rankingOf } from '../core/state/ranking.ts';
-import type { JobState, StageRecord } from '../core/state/state.ts';
+import type { StageRecord } from '../core/state/stage-record.ts';
+import type { JobState } from '../core/state/state.ts';
 import { stageGain } from './stage-gain.ts';
 
 export interface ReportFacts

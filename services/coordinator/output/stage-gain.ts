@@ -2,7 +2,8 @@
 
 import type { StageGain } from '@thaw/results/report.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
-import type { JobState, StageRecord } from '../core/state/state.ts';
+import type { StageRecord } from '../core/state/stage-record.ts';
+import type { JobState } from '../core/state/state.ts';
 
 /** Returns null until the stage has a validated epoch. */
 export function stageGain({ plan, stages }: JobState, stage: StageRecord): StageGain | null {

@@ -4,7 +4,7 @@
 import type { JobEvent } from '@thaw/results/job-event.ts';
 import { namedMetricsIn } from '@thaw/results/metric-text.ts';
 import type { EpochRecord } from '@thaw/tasks/evaluation/measurements.ts';
-import type { StageRecord } from '../core/state/state.ts';
+import type { StageRecord } from '../core/state/stage-record.ts';
 
 export const trackedSplits = ['train', 'validation', 'test', 'retention'] as const;
 export type TrackedSplit = (typeof trackedSplits)[number];

@@ -15,7 +15,8 @@ import type {
 } from '@thaw/tasks/evaluation/measurements.ts';
 import { z } from 'zod';
 import { migrateSchedule } from '../../core/state/migrate.ts';
-import type { LossRecord, StageRecord, StageResult, StoredState } from '../../core/state/state.ts';
+import type { LossRecord, StageRecord, StoredState } from '../../core/state/stage-record.ts';
+import type { StageResult } from '../../core/state/state.ts';
 
 const stageFileVersion = 2;
 

@@ -6,7 +6,8 @@ import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { noSums } from '@thaw/tasks/evaluation/step-metrics.ts';
 import { initialPlateau, isWorse, nextPlateau } from '../stages/judge.ts';
 import { lastAcceptedStage } from '../state/accepted-stages.ts';
-import type { Checkpoint, StageRecord } from '../state/state.ts';
+import type { StageRecord } from '../state/stage-record.ts';
+import type { Checkpoint } from '../state/state.ts';
 
 /** An epoch that the event log shows as the best, with its last step and its training loss. */
 export interface ShownEpoch {

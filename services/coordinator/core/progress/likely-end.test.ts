@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aStage } from '../../testing/builders.ts';
-import type { StageRecord } from '../state/state.ts';
+import type { StageRecord } from '../state/stage-record.ts';
 import { likelySteps } from './likely-end.ts';
 
 test('a stage with early stopping is expected to run more steps while its validation loss keeps improving', () => {

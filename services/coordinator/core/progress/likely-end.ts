@@ -4,7 +4,7 @@ import type { StagePlan } from '@thaw/job/job-plan.ts';
 import type { AdvanceRule } from '@thaw/schedule/resolved-stage.ts';
 import { expectedSteps } from '@thaw/schedule/steps.ts';
 import { nextPlateau } from '../stages/judge.ts';
-import type { PlateauState, StageRecord } from '../state/state.ts';
+import type { PlateauState, StageRecord } from '../state/stage-record.ts';
 
 export interface OpenStage {
   readonly plan: StagePlan;

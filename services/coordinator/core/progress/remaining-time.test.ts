@@ -4,7 +4,7 @@ import { sumOf } from '@thaw/common/data/sum.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { aPlan, aStage } from '../../testing/builders.ts';
 import type { Generation } from '../state/member.ts';
-import type { StageRecord } from '../state/state.ts';
+import type { StageRecord } from '../state/stage-record.ts';
 import { type Measurements, maxJobSeconds, partTimes, type TimedState } from './remaining-time.ts';
 
 /** An epoch of ten steps. */

@@ -5,7 +5,8 @@
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { type EstimatedTimes, epochsOf, type JobPlan, type StagePlan, totalSteps } from '@thaw/job/job-plan.ts';
 import { computeSeconds, extrapolateStep } from '@thaw/schedule/step-time.ts';
-import type { JobState, StageRecord } from '../state/state.ts';
+import type { StageRecord } from '../state/stage-record.ts';
+import type { JobState } from '../state/state.ts';
 import { likelySteps, type StepsOf } from './likely-end.ts';
 
 type TimedPlan = Pick<JobPlan, 'stages' | 'shards' | 'replicas' | 'usualTimes' | 'engineTimes' | 'chunks'>;

@@ -2,7 +2,8 @@
 // next directive stops there again without a step.
 
 import type { StagePlan } from '@thaw/job/job-plan.ts';
-import type { StageRecord, TrainWork } from '../state/state.ts';
+import type { StageRecord } from '../state/stage-record.ts';
+import type { TrainWork } from '../state/state.ts';
 import { nextRateCheck } from './rate-check.ts';
 import { harmOf, nextSubsetValidation } from './subset-validation.ts';
 

@@ -9,7 +9,7 @@ import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { isLowerBetter, metricNames } from '@thaw/tasks/tasks.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
-import type { StageRecord } from '../state/state.ts';
+import type { StageRecord } from '../state/stage-record.ts';
 import { type Judgment, judgeEpoch } from './judge.ts';
 
 interface Verdict {

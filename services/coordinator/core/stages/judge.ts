@@ -8,7 +8,7 @@ import type { AdvanceRule } from '@thaw/schedule/resolved-stage.ts';
 import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { acceptedValue } from '../state/accepted-stages.ts';
-import type { PlateauState, StageRecord } from '../state/state.ts';
+import type { PlateauState, StageRecord } from '../state/stage-record.ts';
 import { harmOf, varianceOf } from './subset-validation.ts';
 
 export interface EvaluatedEpoch {

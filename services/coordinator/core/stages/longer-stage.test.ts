@@ -5,7 +5,7 @@ import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { logged } from '../../testing/driver-actions.ts';
 
-import type { StageRecord } from '../state/state.ts';
+import type { StageRecord } from '../state/stage-record.ts';
 import { nextEpochsKey } from './longer-stage.ts';
 
 const facts = (digit: string) => `sha256:${digit.repeat(64)}`;

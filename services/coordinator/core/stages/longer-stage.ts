@@ -6,7 +6,8 @@ import { epochsOf, type StagePlan } from '@thaw/job/job-plan.ts';
 import { record } from '../state/event-log.ts';
 import { needsRanking } from '../state/ranking.ts';
 import { epochsKey, inputAfter, inputOf, stageKey } from '../state/stage-key.ts';
-import type { JobState, StageRecord, StageResult } from '../state/state.ts';
+import type { StageRecord } from '../state/stage-record.ts';
+import type { JobState, StageResult } from '../state/state.ts';
 import { initialPlateau, type Judgment, judgeEpoch } from './judge.ts';
 
 /** The cache key for the first epochs of the next stage, or null if they cannot be reused. */

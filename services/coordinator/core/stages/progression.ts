@@ -28,12 +28,11 @@ import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
 import { needsRanking } from '../state/ranking.ts';
 import { epochsKey, inputAfter, stageKey } from '../state/stage-key.ts';
+import type { StageRecord, StoredState } from '../state/stage-record.ts';
 import {
   currentStage,
   type EvaluatedSplit,
   type JobState,
-  type StageRecord,
-  type StoredState,
   sourceEpoch,
   type TrainWork,
   type Work,

@@ -6,7 +6,8 @@ import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { JobPlan, StagePlan } from '@thaw/job/job-plan.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { StageRestart } from '@thaw/tasks/evaluation/measurements.ts';
-import type { LossRecord, StageRecord, TrainWork } from '../state/state.ts';
+import type { LossRecord, StageRecord } from '../state/stage-record.ts';
+import type { TrainWork } from '../state/state.ts';
 import { harmOf } from './subset-validation.ts';
 
 /** A strike is an interval whose mean loss is this many times the initial loss. A good rate can raise it by half. */

@@ -5,7 +5,7 @@ import { aPlan, aStage, aTrained, incarnationOf, JobDriver, stateOfEpoch } from 
 import { checkpointIn, resumeFrom } from '../../testing/stopped-job.ts';
 import { rewound } from '../checkpoints/rewind.ts';
 import { metricsBySplit } from '../progress/status.ts';
-import type { SubsetRecord } from '../state/state.ts';
+import type { SubsetRecord } from '../state/stage-record.ts';
 import { judgeSubset } from './subset-validation.ts';
 
 const subset = { everySteps: 4, samples: 20, parts: 2 };

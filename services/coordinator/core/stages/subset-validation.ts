@@ -6,7 +6,7 @@ import type { StagePlan } from '@thaw/job/job-plan.ts';
 import { namedMetricsIn } from '@thaw/results/metric-text.ts';
 import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { isLowerBetter } from '@thaw/tasks/tasks.ts';
-import type { StageRecord, SubsetRecord } from '../state/state.ts';
+import type { StageRecord, SubsetRecord } from '../state/stage-record.ts';
 
 /** A strike is a drop by both this share of the baseline's score and this many standard errors. */
 const dropShareMin = 0.1;

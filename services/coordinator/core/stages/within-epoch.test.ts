@@ -8,7 +8,8 @@ import { stageGain } from '../../output/stage-gain.ts';
 import { aPlan, aStage, aTrained, JobDriver, stateOfEpoch } from '../../testing/builders.ts';
 import { checkpointIn, resumeFrom } from '../../testing/stopped-job.ts';
 import { rewound } from '../checkpoints/rewind.ts';
-import { currentStage, type StageRecord } from '../state/state.ts';
+import type { StageRecord } from '../state/stage-record.ts';
+import { currentStage } from '../state/state.ts';
 import { isWorse } from './judge.ts';
 
 const lora = aStage({

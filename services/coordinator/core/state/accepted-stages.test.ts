@@ -5,7 +5,8 @@ import { aPlan } from '../../testing/builders.ts';
 import { chosenWeights, entryOf, lastEpochOf } from './accepted-stages.ts';
 import { statesAfter, statesOf } from './cached-stage.ts';
 import { inputAfter } from './stage-key.ts';
-import type { JobState, StageRecord, StageResult, StoredState } from './state.ts';
+import type { StageRecord, StoredState } from './stage-record.ts';
+import type { JobState, StageResult } from './state.ts';
 
 const epochs = (count: number): EpochRecord[] =>
   Array.from({ length: count }, (_, epoch) => ({ epoch }) as EpochRecord);

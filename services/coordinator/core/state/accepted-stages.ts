@@ -6,7 +6,8 @@ import type { StagePlan } from '@thaw/job/job-plan.ts';
 import { metricsIn } from '@thaw/results/metric-text.ts';
 import type { Serving } from '@thaw/results/report.ts';
 import { decideServing } from '@thaw/results/serving.ts';
-import type { JobState, StageRecord, StoredState } from './state.ts';
+import type { StageRecord, StoredState } from './stage-record.ts';
+import type { JobState } from './state.ts';
 
 export function lastAcceptedStage(stages: readonly StageRecord[]): StageRecord | undefined {
   return stages.findLast(({ rolledBack }) => rolledBack === undefined);

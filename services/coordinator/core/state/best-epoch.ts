@@ -4,7 +4,8 @@
 
 import type { BestEpoch } from '@thaw/proto/gen/thaw/v1/BestEpoch.ts';
 import { isListed } from './memoized.ts';
-import type { JobState, StoredState } from './state.ts';
+import type { StoredState } from './stage-record.ts';
+import type { JobState } from './state.ts';
 
 type Progress = Pick<JobState, 'stages' | 'latestState'>;
 

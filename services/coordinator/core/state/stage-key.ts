@@ -6,7 +6,8 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { lastAcceptedStage, lastEpochOf } from './accepted-stages.ts';
 import { rankedSet } from './ranking.ts';
-import type { JobState, StageRecord, StageResult, StoredState } from './state.ts';
+import type { StageRecord, StoredState } from './stage-record.ts';
+import type { JobState, StageResult } from './state.ts';
 
 /** The states and counters that a stage starts with. */
 export interface StageInput {

@@ -5,7 +5,7 @@ import { epochsOf, type StagePlan } from '@thaw/job/job-plan.ts';
 import { markup } from '@thaw/pages/markup.ts';
 import { type Fact, factList, type Section } from '@thaw/pages/parts.ts';
 import { metricText, metricTitle } from '@thaw/results/metric-text.ts';
-import type { StageRecord } from '../../core/state/state.ts';
+import type { StageRecord } from '../../core/state/stage-record.ts';
 import type { LiveData } from '../live-data.ts';
 
 export function stagesSection({ state, isOver }: LiveData): Section {
