@@ -10,6 +10,7 @@ import type { JobProgress as _thaw_v1_JobProgress, JobProgress__Output as _thaw_
 import type { JobStatus as _thaw_v1_JobStatus, JobStatus__Output as _thaw_v1_JobStatus__Output } from './thaw/v1/JobStatus.ts';
 import type { JobUpdate as _thaw_v1_JobUpdate, JobUpdate__Output as _thaw_v1_JobUpdate__Output } from './thaw/v1/JobUpdate.ts';
 import type { JobsClient as _thaw_v1_JobsClient, JobsDefinition as _thaw_v1_JobsDefinition } from './thaw/v1/Jobs.ts';
+import type { PreprocessingStatus as _thaw_v1_PreprocessingStatus, PreprocessingStatus__Output as _thaw_v1_PreprocessingStatus__Output } from './thaw/v1/PreprocessingStatus.ts';
 import type { ReportExitRequest as _thaw_v1_ReportExitRequest, ReportExitRequest__Output as _thaw_v1_ReportExitRequest__Output } from './thaw/v1/ReportExitRequest.ts';
 import type { ReportExitResponse as _thaw_v1_ReportExitResponse, ReportExitResponse__Output as _thaw_v1_ReportExitResponse__Output } from './thaw/v1/ReportExitResponse.ts';
 import type { ResumeJobRequest as _thaw_v1_ResumeJobRequest, ResumeJobRequest__Output as _thaw_v1_ResumeJobRequest__Output } from './thaw/v1/ResumeJobRequest.ts';
@@ -39,6 +40,7 @@ export interface ProtoGrpcType {
       JobStatus: MessageTypeDefinition<_thaw_v1_JobStatus, _thaw_v1_JobStatus__Output>
       JobUpdate: MessageTypeDefinition<_thaw_v1_JobUpdate, _thaw_v1_JobUpdate__Output>
       Jobs: SubtypeConstructor<typeof grpc.Client, _thaw_v1_JobsClient> & { service: _thaw_v1_JobsDefinition }
+      PreprocessingStatus: MessageTypeDefinition<_thaw_v1_PreprocessingStatus, _thaw_v1_PreprocessingStatus__Output>
       ReportExitRequest: MessageTypeDefinition<_thaw_v1_ReportExitRequest, _thaw_v1_ReportExitRequest__Output>
       ReportExitResponse: MessageTypeDefinition<_thaw_v1_ReportExitResponse, _thaw_v1_ReportExitResponse__Output>
       ResumeJobRequest: MessageTypeDefinition<_thaw_v1_ResumeJobRequest, _thaw_v1_ResumeJobRequest__Output>

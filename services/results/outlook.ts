@@ -14,6 +14,7 @@ export const operations = [
   'Succeeded',
   'Failed',
   'Cancelled',
+  'Preprocessing',
 ] as const;
 export type Operation = (typeof operations)[number];
 

@@ -45,7 +45,7 @@ const source = (what: string) =>
 
 const environmentSource = oneOf({ secretRef: source('Secret'), configMapRef: source('ConfigMap') });
 
-/** Fields that the coordinator's pod has, and each trainer's. */
+/** Fields of the coordinator's pod, each trainer's and each preprocessing pod's. */
 export const podFields = {
   resources: z
     .strictObject({
@@ -82,6 +82,21 @@ export const podFields = {
 export const coordinatorSchema = z
   .strictObject(podFields)
   .describe('Settings for the coordinator pod, which reads the sources and writes the trained model. Kubernetes only.');
+
+export const preprocessingSchema = z
+  .strictObject({
+    replicas: z
+      .int()
+      .min(0)
+      .max(256)
+      .optional()
+      .describe('Number of pods; 0 leaves the copies to the trainers. Default: the number that `thaw plan` shows.'),
+    ...podFields,
+  })
+  .describe(
+    'Settings for the pods without GPUs that make the compact copies of a staged video job before its trainers ' +
+      'start. Kubernetes only.',
+  );
 
 export const workspaceSchema = z
   .strictObject({

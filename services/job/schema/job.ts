@@ -9,7 +9,7 @@ import { formatNames } from '@thaw/graph/export-formats.ts';
 import { metricNames } from '@thaw/tasks/tasks.ts';
 import { z } from 'zod';
 import { latestDefaults } from '../defaults-version.ts';
-import { coordinatorSchema, lifecycleFields, podFields, workspaceSchema } from './cluster.ts';
+import { coordinatorSchema, lifecycleFields, podFields, preprocessingSchema, workspaceSchema } from './cluster.ts';
 import { dataSchema } from './data.ts';
 import { modelSchema } from './model.ts';
 import { repeatSchema } from './repeat.ts';
@@ -241,6 +241,7 @@ export const jobSchema = z.strictObject({
         ),
       repeat: repeatSchema.optional(),
       coordinator: coordinatorSchema.optional(),
+      preprocessing: preprocessingSchema.optional(),
       workspace: workspaceSchema.optional(),
       ...lifecycleFields,
     })

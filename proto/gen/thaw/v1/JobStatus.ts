@@ -9,6 +9,7 @@ import type { SlowExchange as _thaw_v1_SlowExchange, SlowExchange__Output as _th
 import type { IdleTrainers as _thaw_v1_IdleTrainers, IdleTrainers__Output as _thaw_v1_IdleTrainers__Output } from '../../thaw/v1/IdleTrainers.ts';
 import type { TrainerFault as _thaw_v1_TrainerFault, TrainerFault__Output as _thaw_v1_TrainerFault__Output } from '../../thaw/v1/TrainerFault.ts';
 import type { EarlierJobStatus as _thaw_v1_EarlierJobStatus, EarlierJobStatus__Output as _thaw_v1_EarlierJobStatus__Output } from '../../thaw/v1/EarlierJobStatus.ts';
+import type { PreprocessingStatus as _thaw_v1_PreprocessingStatus, PreprocessingStatus__Output as _thaw_v1_PreprocessingStatus__Output } from '../../thaw/v1/PreprocessingStatus.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface JobStatus {
@@ -35,9 +36,11 @@ export interface JobStatus {
   'cacheWarning'?: (string);
   'faults'?: (_thaw_v1_TrainerFault)[];
   'earlierJob'?: (_thaw_v1_EarlierJobStatus | null);
+  'preprocessing'?: (_thaw_v1_PreprocessingStatus | null);
   '_idle'?: "idle";
   '_earlierJob'?: "earlierJob";
   '_cacheWarning'?: "cacheWarning";
+  '_preprocessing'?: "preprocessing";
 }
 
 export interface JobStatus__Output {
@@ -64,7 +67,9 @@ export interface JobStatus__Output {
   'cacheWarning'?: (string);
   'faults': (_thaw_v1_TrainerFault__Output)[];
   'earlierJob'?: (_thaw_v1_EarlierJobStatus__Output | null);
+  'preprocessing'?: (_thaw_v1_PreprocessingStatus__Output | null);
   '_idle'?: "idle";
   '_earlierJob'?: "earlierJob";
   '_cacheWarning'?: "cacheWarning";
+  '_preprocessing'?: "preprocessing";
 }
