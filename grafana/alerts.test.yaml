@@ -148,6 +148,20 @@ tests:
         eval_time: 270m
         exp_samples: []
 
+  - name: hours of preprocessing without trainers fire no alert
+    interval: 1m
+    input_series:
+      - {series: 'thaw_coordinator_operation_info{finetunejob="a", operation="Preprocessing"}', values: '1x179 stale'}
+      - {series: 'thaw_coordinator_operation_info{finetunejob="a", operation="Starting"}', values: '_x180 1x30'}
+      - {series: 'thaw_coordinator_phase{finetunejob="a"}', values: '0x210'}
+      - {series: 'thaw_coordinator_trainers_ready{finetunejob="a"}', values: '0x210'}
+      - {series: 'thaw_coordinator_trainers_min{finetunejob="a"}', values: '1x210'}
+      - {series: 'thaw_operator_job_info{finetunejob="a", state="Preprocessing", reason="Preprocessing"}', values: '1x179 stale'}
+    promql_expr_test:
+      - expr: count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1d]))
+        eval_time: 210m
+        exp_samples: []
+
   - name: an export that takes more than an hour is a stall
     interval: 1m
     input_series:

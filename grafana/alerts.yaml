@@ -15,12 +15,14 @@ groups:
           max by (namespace, finetunejob) (thaw_coordinator_operation_info{operation="WaitingForBucket"})
             or max by (namespace, finetunejob) (rate(thaw_trainer_bucket_wait_seconds_total[2m])) > 0.5
 
-      # Exists while no trainer is expected to work: for up to an hour of loading, compiling or exporting.
+      # Exists while no trainer is expected to work: for up to an hour of loading, compiling or exporting, and during
+      # preprocessing, which the coordinator ends if it makes no progress.
       - record: thaw:starting_or_exporting
         expr: |
           max by (namespace, finetunejob) (
-            thaw_coordinator_operation_info{operation=~"Starting|Exporting"}
-              unless thaw_coordinator_operation_info offset 1h)
+            (thaw_coordinator_operation_info{operation=~"Starting|Exporting"}
+               unless thaw_coordinator_operation_info offset 1h)
+              or thaw_coordinator_operation_info{operation="Preprocessing"})
 
       # Trainer seconds per second while the job computes. Trainers that the coordinator has made idle do not count.
       - record: thaw:trainers_active:rate5m

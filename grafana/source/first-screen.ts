@@ -57,6 +57,7 @@ const state = [
 ].join(' or ');
 
 const stateColors: Readonly<Record<string, string>> = {
+  Preprocessing: 'blue',
   Extracting: 'blue',
   Training: 'blue',
   Testing: 'blue',

@@ -81,7 +81,7 @@ export const fleetDashboard = dashboard(
   )
 
   .withRow(row('Job status'))
-  .withPanel(stat({ title: 'Training', unit: 'none' }, count('Training|Evaluating|Storing|Exporting')))
+  .withPanel(stat({ title: 'Training', unit: 'none' }, count('Preprocessing|Training|Evaluating|Storing|Exporting')))
   .withPanel(stat({ title: 'Waiting', unit: 'none' }, count('Queued|Pending|Preparing|Gathering|Unreachable')))
   .withPanel(stat({ title: 'Suspended', unit: 'none' }, count('Suspended|Suspending')))
   .withPanel(stat({ title: 'Complete', unit: 'none' }, count('Complete')))

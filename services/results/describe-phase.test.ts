@@ -12,6 +12,13 @@ const evaluating = (reason: string, phase: string): PhaseStatus => ({
   reason,
   progress: { phase, phaseDone: 3, phaseTotal: 9, phaseRemainingSeconds: 4 },
 });
+const counts = { samplesDone: 420, samplesPlanned: 1000, samplesPerSecond: 80, doublingSavedSeconds: 0 };
+const outlook = { operation: 'Preprocessing', action: 'preprocessed', bottleneck: 'decoding', ...counts };
+const preprocessing: PhaseStatus = {
+  state: 'Gathering',
+  reason: '0 of 2 trainers ready',
+  progress: { phase: '', phaseDone: 0, phaseTotal: 0, phaseRemainingSeconds: 0, outlook },
+};
 
 const cases: readonly (readonly [PhaseStatus, string])[] = [
   [{ state: 'Preparing', reason: '', progress: null }, 'preparing'],
@@ -19,6 +26,7 @@ const cases: readonly (readonly [PhaseStatus, string])[] = [
     { state: 'Gathering', reason: '1 of 2 trainers ready', progress: null },
     'gathering trainers: 1 of 2 trainers ready',
   ],
+  [preprocessing, 'making compact copies 420/1000'],
   [training('features', 320, 2400), 'computing features 320/2400'],
   // A faster trainer's count may exceed the total, which is the slowest trainer's.
   [training('features', 2600, 2400), 'computing features 2400/2400'],

@@ -10,6 +10,11 @@ export function isWaiting(state: string): boolean {
   return state === 'Gathering' || state === 'Suspended';
 }
 
+/** Whether preprocessing pods make the compact copies while the trainers wait. The job's state is Gathering then. */
+export function isPreprocessing({ progress }: Pick<PhaseStatus, 'progress'>): boolean {
+  return progress?.outlook?.operation === 'Preprocessing';
+}
+
 /** How many trainers are expected: those that the job wants, and those that have joined it from elsewhere. */
 export function trainersExpected({ trainersWanted, guests }: JobStatus__Output): number {
   return trainersWanted + guests;
@@ -22,7 +27,7 @@ export function isInEpoch({ outlook }: Pick<JobProgress__Output, 'outlook'>): bo
 
 /** Names the job's bottleneck, if a trainer's resource is one. */
 export function describeBottleneck({ outlook }: Pick<JobProgress__Output, 'outlook'>): string | null {
-  const isWorking = outlook && ['Extracting', 'Training', 'Testing'].includes(outlook.operation);
+  const isWorking = outlook && ['Preprocessing', 'Extracting', 'Training', 'Testing'].includes(outlook.operation);
   return isWorking && outlook.bottleneck !== 'startup' ? bottleneckText(outlook.bottleneck) : null;
 }
 
@@ -35,11 +40,15 @@ export interface PhaseStatus extends Pick<JobStatus__Output, 'state' | 'reason'>
   readonly progress: PhaseProgress | null;
 }
 
-type PhaseProgress = Pick<JobProgress__Output, 'phase' | 'phaseDone' | 'phaseTotal' | 'phaseRemainingSeconds'>;
+type PhaseProgress = Pick<JobProgress__Output, 'phase' | 'phaseDone' | 'phaseTotal' | 'phaseRemainingSeconds'> &
+  Partial<Pick<JobProgress__Output, 'outlook'>>;
 
 /** Describes the phase in one line, with progress counts if trainers report them. */
 export function describePhase({ state, reason, progress }: PhaseStatus): string {
   if (reason === bucketWaitReason) return 'waiting for the bucket';
+  if (isPreprocessing({ progress })) {
+    return `making compact copies ${progress?.outlook?.samplesDone}/${progress?.outlook?.samplesPlanned}`;
+  }
   switch (state) {
     case 'Preparing':
       return 'preparing';

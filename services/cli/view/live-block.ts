@@ -9,6 +9,7 @@ import {
   describeBottleneck,
   describePhase,
   isInEpoch,
+  isPreprocessing,
   isWaiting,
   percentDone,
   trainersExpected,
@@ -40,6 +41,9 @@ function blockLines(state: ViewState, width: number, now: number): (readonly Lin
   if (!status) return messageOnly(starting || 'starting');
   const { progress } = status;
   const trainers = trainersLine(status, elapsed);
+  if (progress && isPreprocessing(status)) {
+    return [[line('making compact copies', 'bold')], [samplesLine(progress, width)], trainers];
+  }
   if (!progress || stages.length === 0 || isWaiting(status.state)) return [[line(describePhase(status))], trainers];
   return [
     stageLine(status, progress),
@@ -86,7 +90,7 @@ function barLine({ stepInEpoch, stepsInEpoch, pace, paceUnit }: JobProgress__Out
   return [span(done, 'good'), span(open, 'dim'), span(tail)];
 }
 
-/** The bar of the feature extraction and the test, which count samples instead of steps. */
+/** The bar of preprocessing, feature extraction and the test, which count samples instead of steps. */
 function samplesLine({ outlook }: JobProgress__Output, width: number): Line {
   const { samplesDone = 0, samplesPlanned = 0, samplesPerSecond = 0, action = '' } = outlook ?? {};
   const counts = ` ${samplesDone}/${samplesPlanned}`;

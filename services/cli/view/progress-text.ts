@@ -6,6 +6,7 @@ import {
   describeBottleneck,
   describePhase,
   isInEpoch,
+  isPreprocessing,
   isWaiting,
   percentDone,
   trainersExpected,
@@ -19,7 +20,7 @@ export function progressText(status: JobStatus__Output): string {
   const hasTotal = progress && progress.remainingSeconds > 0;
   const phase = describePhase(hasTotal ? { ...status, progress: { ...progress, phaseRemainingSeconds: 0 } } : status);
   const trainers = `${trainersReady}/${trainersExpected(status)} trainers`;
-  if (!progress || isWaiting(status.state)) return plainText(phase);
+  if (!progress || (isWaiting(status.state) && !isPreprocessing(status))) return plainText(phase);
   const { stage, stages, stageName, epochInStage, epochsInStage, stepInEpoch, stepsInEpoch } = progress;
   const { loss, metrics, pace, paceUnit, remainingSeconds } = progress;
   const epoch = [

@@ -19,8 +19,9 @@ spec:
         - record: thaw:starting_or_exporting
           expr: |
             max by (namespace, finetunejob) (
-              thaw_coordinator_operation_info{operation=~"Starting|Exporting"}
-                unless thaw_coordinator_operation_info offset 1h)
+              (thaw_coordinator_operation_info{operation=~"Starting|Exporting"}
+                 unless thaw_coordinator_operation_info offset 1h)
+                or thaw_coordinator_operation_info{operation="Preprocessing"})
         - record: thaw:trainers_active:rate5m
           expr: >
             sum by (namespace, finetunejob)

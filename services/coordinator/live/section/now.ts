@@ -15,6 +15,7 @@ import {
   describeBottleneck,
   describePhase,
   isInEpoch,
+  isPreprocessing,
   isWaiting,
   percentDone,
   trainersExpected,
@@ -34,7 +35,7 @@ export function nowMarkup(data: LiveData): Markup {
 /** Title of the browser tab, which shows the progress even while the page is hidden behind others. */
 export function pageTitle({ status, isOver }: LiveData): string {
   const { name, progress, state } = status;
-  if (isOver || isWaiting(state)) return `${name}: ${state.toLowerCase()}`;
+  if (isOver || (isWaiting(state) && !isPreprocessing(status))) return `${name}: ${state.toLowerCase()}`;
   return progress && progress.ratio > 0 ? `${percentDone(progress)} % ${name}` : name;
 }
 
@@ -52,7 +53,7 @@ function progressMarkup({ status }: LiveData): Insert {
   const { progress, trainersReady } = status;
   const trainers: Tile = ['trainers', `${trainersReady} of ${trainersExpected(status)}`, 'ready'];
   // Before training has started there is nothing to measure.
-  if (!progress || status.generation === 0) return tiles([trainers]);
+  if (!progress || (status.generation === 0 && !isPreprocessing(status))) return tiles([trainers]);
   const { ratio, remainingSeconds, loss, metrics, pace, paceUnit, learningRate } = progress;
   const validation = metricsOfSplit(metrics, 'validation');
   const [trained, validated] = [mainMetric(metrics), validation && mainMetric(validation)];
