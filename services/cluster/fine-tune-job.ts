@@ -34,6 +34,8 @@ export const conditionTypes = [
   'SlowExchange',
   'TrainersIdle',
   'CacheTooSmall',
+  'Preprocessing',
+  'TrainersBlocked',
 ] as const;
 export type ConditionType = (typeof conditionTypes)[number];
 
@@ -163,7 +165,7 @@ export interface JobProgressStatus {
   readonly epoch: number;
   readonly step: number;
   readonly percent: number;
-  /** Current trainer activity, such as `features 15%`. */
+  /** Current activity, such as `copies 40%` or `features 15%`. */
   readonly now?: string;
   /** What limits the job's speed, such as `decoding`. */
   readonly bottleneck?: string;

@@ -78,7 +78,10 @@ export const operatorKeyName = `${managerName}-key`;
 /** The state that a coordinator reports to the operator while it cannot serve its job yet. */
 export const waitingState = 'Waiting';
 
-export type PodRole = 'coordinator' | 'broker' | 'trainer';
+/** The roles that every job has a Deployment for. */
+export const requiredRoles = ['broker', 'coordinator', 'trainer'] as const;
+export type RequiredRole = (typeof requiredRoles)[number];
+export type PodRole = RequiredRole | 'preprocessor';
 
 export const ports = {
   /** gRPC of the coordinator, with certificates. */

@@ -28,6 +28,10 @@ rules:
   - apiGroups: ['']
     resources: [pods]
     verbs: [list, watch]
+  # Only for the dry run of a trainer's pod during preprocessing. A Deployment can already create any pod.
+  - apiGroups: ['']
+    resources: [pods]
+    verbs: [create]
   # To move a trainer off a faulty node without restarting the others.
   - apiGroups: ['']
     resources: [pods]

@@ -253,7 +253,7 @@ spec:
                     properties:
                       type:
                         type: string
-                        description: Complete, Failed, Running, Suspended, Resizing, Degraded, SlowExchange, TrainersIdle or CacheTooSmall. Complete and Failed are terminal.
+                        description: Complete, Failed, Running, Suspended, Resizing, Degraded, SlowExchange, TrainersIdle, CacheTooSmall, Preprocessing or TrainersBlocked. Complete and Failed are terminal.
                         maxLength: 65536
                       status:
                         type: string

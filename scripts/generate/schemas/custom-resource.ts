@@ -3,7 +3,7 @@
 
 import { nameLengthMax } from '@thaw/cluster/names.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { podFields } from '@thaw/job/schema/cluster.ts';
+import { podFields, preprocessingSchema } from '@thaw/job/schema/cluster.ts';
 import { defaultShards } from '@thaw/job/schema/data.ts';
 import { jobKind } from '@thaw/job/schema/job.ts';
 import { jobJsonSchema } from '@thaw/job/schema/json-schema.ts';
@@ -17,7 +17,7 @@ const printedColumns = [
   { name: 'Stage', type: 'string', jsonPath: '.status.progress.stage' },
   { name: 'Loss', type: 'string', jsonPath: '.status.progress.loss' },
   { name: 'Trainers', type: 'string', jsonPath: '.status.trainers.readyOfWanted', description: 'Ready / desired.' },
-  { name: 'Now', type: 'string', jsonPath: '.status.progress.now', description: 'Current trainer activity.' },
+  { name: 'Now', type: 'string', jsonPath: '.status.progress.now', description: 'Current activity.' },
   {
     name: 'ETA',
     type: 'string',
@@ -67,7 +67,10 @@ const rules: RulesAt = {
       message: 'repeat cannot be changed to or from none; create another job',
     },
     ...Object.keys(podFields).flatMap((field) =>
-      field === 'template' ? [] : [unchangedOptional(`trainers.${field}`), unchangedOfCoordinator(field)],
+      field === 'template' ? [] : [unchangedOptional(`trainers.${field}`), unchangedIn('coordinator', field)],
+    ),
+    ...Object.keys(preprocessingSchema.shape).flatMap((field) =>
+      field === 'template' ? [] : [unchangedIn('preprocessing', field)],
     ),
   ],
   'spec.train.schedule': [
@@ -103,10 +106,10 @@ function unchangedEngine(): CelRule {
   return { rule: `${rule} || ${isDefault}`, message };
 }
 
-/** Makes a coordinator field immutable. The whole `coordinator` object is optional. */
-function unchangedOfCoordinator(field: string): CelRule {
-  const fieldPath = `coordinator.${field}`;
-  const has = (self: string): string => `(has(${self}.coordinator) && has(${self}.${fieldPath}))`;
+/** Makes a field of an optional object immutable. */
+function unchangedIn(parent: string, field: string): CelRule {
+  const fieldPath = `${parent}.${field}`;
+  const has = (self: string): string => `(has(${self}.${parent}) && has(${self}.${fieldPath}))`;
   const { rule, message } = unchanged(fieldPath);
   return { rule: `${has('self')} == ${has('oldSelf')} && (!${has('self')} || ${rule})`, message };
 }

@@ -14,7 +14,7 @@ import type { StructuralSchema } from './structural-schema.ts';
 
 const condition: FieldsOf<Condition> = {
   type: text(
-    'Complete, Failed, Running, Suspended, Resizing, Degraded, SlowExchange, TrainersIdle or CacheTooSmall. Complete and Failed are terminal.',
+    'Complete, Failed, Running, Suspended, Resizing, Degraded, SlowExchange, TrainersIdle, CacheTooSmall, Preprocessing or TrainersBlocked. Complete and Failed are terminal.',
   ),
   status: text('True, False or Unknown.'),
   reason: text('Machine-readable reason for the condition.'),
@@ -40,7 +40,7 @@ const progress: FieldsOf<JobProgressStatus> = {
   epoch: count('Current epoch within the stage, starting at 1.'),
   step: count('Training steps completed across all stages.'),
   percent: count('Percentage of the job that is complete.'),
-  now: text('Current trainer activity, such as "features 15%".'),
+  now: text('Current activity, such as "copies 40%" or "features 15%".'),
   bottleneck: text('What limits the speed: bucket, decoding, feature cache, GPU, CPU or exchange.'),
   loss: text('Latest training loss.'),
   metrics: texts('Latest metrics, by name.'),

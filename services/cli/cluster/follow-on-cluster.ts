@@ -158,11 +158,15 @@ export function waitingText(job: FineTuneJob, isOnlySource = false): string {
 
 /** Condition reasons that indicate a normal wait for trainers. */
 const benignReasons = ['TrainersStarting', 'TrainersLeaving', 'Starting', 'Preparing', 'Gathering', 'Suspended'];
+const benignPreprocessing = ['MakingCopies', 'CopiesDone'];
 
-/** Explains why trainer pods do not start; empty if nothing is wrong. */
+/** Explains why trainers or preprocessing pods do not start; empty if nothing is wrong. */
 export function trainerProblemText(job: FineTuneJob): string {
-  const resizing = conditionOf(job, 'Resizing');
-  return resizing?.status === 'True' && !benignReasons.includes(resizing.reason) ? formatCondition(resizing) : '';
+  const [resizing, preprocessing] = [conditionOf(job, 'Resizing'), conditionOf(job, 'Preprocessing')];
+  if (resizing?.status === 'True' && !benignReasons.includes(resizing.reason)) return formatCondition(resizing);
+  const blocked = conditionOf(job, 'TrainersBlocked');
+  if (blocked) return formatCondition(blocked);
+  return preprocessing && !benignPreprocessing.includes(preprocessing.reason) ? formatCondition(preprocessing) : '';
 }
 
 /** Formats a condition like kubectl describe: `Unschedulable: 0/3 nodes are available`. */

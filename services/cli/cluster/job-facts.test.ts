@@ -81,6 +81,18 @@ test('job status reports unschedulable trainers as a problem', () => {
   assert.deepEqual([troubleOf('True', 'TrainersStarting'), troubleOf('False', 'Unschedulable')], ['', '']);
 });
 
+test('the CLI warns of preprocessing pods that do not work, and of trainers that would be rejected', () => {
+  const troubleOf = (type: string, status: string, reason: string) =>
+    trainerProblemText(aFineTuneJob({ conditions: [condition(type, status, reason, 'x')] }));
+  assert.equal(troubleOf('Preprocessing', 'True', 'Unschedulable'), 'Unschedulable: x');
+  assert.equal(troubleOf('Preprocessing', 'False', 'LeftToTrainers'), 'LeftToTrainers: x');
+  assert.equal(troubleOf('TrainersBlocked', 'True', 'QuotaExceeded'), 'QuotaExceeded: x');
+  assert.equal(
+    troubleOf('Preprocessing', 'True', 'MakingCopies') + troubleOf('Preprocessing', 'False', 'CopiesDone'),
+    '',
+  );
+});
+
 test('a job counts as failed if its Kubernetes condition is Failed=True, but not if it is Failed=False', () => {
   const end = (status: string) =>
     terminalCondition(aFineTuneJob({ conditions: [condition('Failed', status, 'NonFinite')] }));

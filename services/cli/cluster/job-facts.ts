@@ -25,7 +25,8 @@ type JobFacts = StatusFacts & {
 export function jobFacts(job: FineTuneJob): JobFacts {
   const { spec, status } = job;
   const isOver = terminalCondition(job) !== null;
-  const warning = conditionOf(job, 'CacheTooSmall') ?? conditionOf(job, 'SlowExchange');
+  const warning =
+    conditionOf(job, 'TrainersBlocked') ?? conditionOf(job, 'CacheTooSmall') ?? conditionOf(job, 'SlowExchange');
   const resumed = conditionOf(job, 'Resumed');
   const idle = conditionOf(job, 'TrainersIdle');
   return {

@@ -50,10 +50,10 @@ function activeTrials({ status }: FineTuneSweep): number[] {
   return trials.filter(({ number, state }) => state === 'running' || number === winner).map(({ number }) => number);
 }
 
-/** Returns a pod's process name: the same as in a local run, except that trainers keep the pod name's suffix. */
+/** Returns a pod's process name: the same as in a local run, except that replicas keep the pod name's suffix. */
 function processOf(role: string, name: string): string {
   if (role === 'broker') return 'nats-server';
-  return role === 'trainer' ? `trainer-${name.split('-').at(-1)}` : role;
+  return role === 'trainer' || role === 'preprocessor' ? `${role}-${name.split('-').at(-1)}` : role;
 }
 
 /** Whether the user selected this pod by pod name, process name or trial number. */

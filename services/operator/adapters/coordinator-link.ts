@@ -100,6 +100,7 @@ function coordinatorStatusOf(status: JobStatus__Output): CoordinatorStatus {
     slowExchange,
     ...(status.earlierJob && { earlierJob: status.earlierJob }),
     ...(status.cacheWarning && { cacheWarning: status.cacheWarning }),
+    ...(status.preprocessing && { preprocessing: status.preprocessing }),
     ...(status.idle && { idle: status.idle }),
     ...(status.faults.length > 0 && { faults: status.faults }),
     weightsDigest,

@@ -72,6 +72,12 @@ describe('the Kubernetes API client', () => {
     await api.remove('/api/v1/namespaces/team/services/one');
   });
 
+  it('asks the API server not to store the object of a dry run', async () => {
+    answer = { status: 201, body: '{}' };
+    await api.dryRun({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'one', namespace: 'team' } });
+    assert.equal(seen[0]?.line, 'POST /api/v1/namespaces/team/pods?dryRun=All');
+  });
+
   it('reports the reason for a rejected request, even if the rejection comes from a proxy', async () => {
     answer = { status: 403, body: '{"reason": "Forbidden", "message": "exceeded quota: small"}' };
     await assert.rejects(api.get('/any'), (refusal: ApiRefusal) => {

@@ -39,6 +39,8 @@ export interface KubernetesApi {
   get<T>(path: string): Promise<T>;
   /** Creates the object. Returns false if it exists already, and leaves that one as it is. */
   create(object: KubernetesObject): Promise<boolean>;
+  /** Passes the object through validation and admission without storing it. */
+  dryRun(object: KubernetesObject): Promise<void>;
   /** Applies a JSON merge patch. */
   patch<T>(path: string, body: unknown): Promise<T>;
   /** Applies a strategic merge patch, which works only for built-in kinds. */
@@ -96,6 +98,9 @@ export function kubernetesApi(config: KubeConfig, budget: RequestBudget): Kubern
         if (thrown instanceof ApiRefusal && thrown.reason === 'AlreadyExists') return false;
         throw thrown;
       }
+    },
+    async dryRun(object) {
+      await requestJson('POST', `${pathOf(object.kind, object.metadata.namespace)}?dryRun=All`, { body: object });
     },
     patch: async <T>(path: string, body: unknown) =>
       (await requestJson('PATCH', path, { body, contentType: 'application/merge-patch+json' })) as T,

@@ -9,6 +9,7 @@ import { bucketWaitReason } from '@thaw/results/describe-phase.ts';
 import {
   activeTrainers,
   type Facts,
+  hasNoPods,
   hasOtherEngine,
   isKnownToRun,
   isRecent,
@@ -20,7 +21,9 @@ import { hasNodeFault, nodeFaultProblem } from './faulty-nodes.ts';
 import type { Outcome } from './outcome.ts';
 import { checkpointSecondsMax } from './overdue.ts';
 import { isKeptPaused } from './pausing.ts';
-import { hasNoPods, isStopped, notAdmitted, trainersAdmitted, trainersNeeded } from './queue.ts';
+import { holdsTrainers, preprocessingCondition, runningWhileHeld, trainersBlockedCondition } from './preprocessing.ts';
+import { isStopped, notAdmitted, trainersAdmitted, trainersNeeded } from './queue.ts';
+import { runsOnPreparation } from './queue-preprocessing.ts';
 import { quotaShortfallText } from './queue-quota.ts';
 import { waitsForEarlier } from './wanted-pods.ts';
 
@@ -30,13 +33,17 @@ export type ConditionState = Pick<Condition, 'status' | 'reason' | 'message'>;
 const workingStates: readonly string[] = ['Training', 'Evaluating', 'Storing', 'Exporting'];
 
 export function conditionsOf(facts: Facts, outcome: Outcome | null): readonly Condition[] {
+  const isActive = !outcome && !isStopped(facts);
+  const [preprocessing, blocked] = [preprocessingCondition(facts, isActive), trainersBlockedCondition(facts)];
   const stated: Partial<Record<ConditionType, ConditionState>> = {
     Running: running(facts, outcome),
     Suspended: suspended(facts, outcome),
     ...resumed(facts),
     Resizing: resizing(facts, outcome),
     Degraded: degraded(facts, outcome),
-    ...(!outcome && !isStopped(facts) && performanceConditions(facts)),
+    ...(preprocessing && { Preprocessing: preprocessing }),
+    ...(isActive && blocked && { TrainersBlocked: blocked }),
+    ...(isActive && performanceConditions(facts)),
     ...(outcome && { [outcome.type]: { status: 'True', reason: outcome.reason, message: endMessage(facts, outcome) } }),
   };
   return withTransitionTimes(facts.job, stated, facts.now);
@@ -99,6 +106,9 @@ function running(facts: Facts, outcome: Outcome | null): ConditionState {
     if (broker)
       return falseCondition(broker.reason, `training is stalled because the broker is down; ${broker.message}`);
     if (reported.reason === bucketWaitReason) return falseCondition(reported.reason, reported.message);
+    if (holdsTrainers(facts)) return runningWhileHeld(facts);
+    const quota = runsOnPreparation(facts) && facts.queue?.workload?.problem;
+    if (quota) return falseCondition(quota.reason, `the trainers have no quota yet; ${quota.message}`);
     if (workingStates.includes(reported.state))
       return { status: 'True', reason: reported.state, message: reported.message };
     const problem = problemOf(facts, 'trainer');
@@ -170,7 +180,8 @@ function endMessage({ job, coordinator }: Facts, { type, message }: Outcome): st
 function resizing(facts: Facts, outcome: Outcome | null): ConditionState {
   const { reported, isReachable } = facts.coordinator;
   const wanted = trainersNeeded(facts);
-  if (outcome || isStopped(facts) || !reported || !isReachable || reported.state === 'Exporting') {
+  const areNotDue = holdsTrainers(facts) || runsOnPreparation(facts) || reported?.state === 'Exporting';
+  if (outcome || isStopped(facts) || !reported || !isReachable || areNotDue) {
     return falseCondition('NotTraining', 'no trainers are needed now');
   }
   const ready = activeTrainers(facts);
@@ -192,8 +203,13 @@ function degraded(facts: Facts, outcome: Outcome | null): ConditionState {
   return { status: 'True', reason: problems[0].reason, message: problems.map(({ message }) => message).join('; ') };
 }
 
+/** Preprocessing pods are expected to be lost, and have their own condition. */
+const canDegrade = ({ role }: { readonly role: PodRole }): boolean => role !== 'preprocessor';
+
 function restarted(facts: Facts): Problem | null {
-  const failing = facts.pods.find((pod) => pod.problem !== null && pod.restarts > 0 && !hasNodeFault(facts, pod));
+  const failing = facts.pods.find(
+    (pod) => canDegrade(pod) && pod.problem !== null && pod.restarts > 0 && !hasNodeFault(facts, pod),
+  );
   if (!failing?.problem) return null;
   const { name, restarts, problem } = failing;
   const times = restarts === 1 ? 'once' : `${restarts} times`;
@@ -213,7 +229,7 @@ function performanceConditions({ coordinator }: Facts): Partial<Record<Condition
 
 /** Reports why a pod was recently replaced. */
 function replaced(facts: Facts): Problem | null {
-  const [last] = facts.gone.filter((pod) => isRecent(facts, pod));
+  const [last] = facts.gone.filter((pod) => canDegrade(pod) && isRecent(facts, pod));
   if (!last) return null;
   const { reason, message } = last.problem;
   return { reason, message: `${last.name} had to be replaced: ${message}` };

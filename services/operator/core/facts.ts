@@ -4,6 +4,7 @@ import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/cluster/names.ts';
 import type { IdleTrainers__Output } from '@thaw/proto/gen/thaw/v1/IdleTrainers.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
+import type { PreprocessingStatus__Output } from '@thaw/proto/gen/thaw/v1/PreprocessingStatus.ts';
 import type { RunServing__Output } from '@thaw/proto/gen/thaw/v1/RunServing.ts';
 import type { ScaleAdvice__Output } from '@thaw/proto/gen/thaw/v1/ScaleAdvice.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
@@ -27,8 +28,17 @@ export interface Facts {
   readonly coordinator: CoordinatorFacts;
   /** The job's Kueue state, or null if Kueue does not manage it. */
   readonly queue: QueueFacts | null;
+  readonly refusals?: Refusals;
   /** Time at which these facts were read, in Unix milliseconds. */
   readonly now: number;
+}
+
+/** The API server's rejections that no object records. */
+export interface Refusals {
+  /** Why the Deployment of the preprocessing pods could not be created. */
+  readonly preprocessor: Problem | null;
+  /** Why the dry run of a trainer's pod failed. */
+  readonly trainer: Problem | null;
 }
 
 export interface DeploymentFacts {
@@ -109,6 +119,8 @@ export interface CoordinatorStatus {
   readonly cacheWarning?: string | undefined;
   readonly earlierJob?: { readonly isResumed: boolean; readonly message: string } | undefined;
   readonly idle?: IdleTrainers__Output | null | undefined;
+  /** Present if preprocessing pods make the job's compact copies. */
+  readonly preprocessing?: PreprocessingStatus__Output;
   /** The latest errors of nodes, newest last. */
   readonly faults?: readonly TrainerFault__Output[];
   readonly progress: CoordinatorProgress | null;
@@ -144,6 +156,15 @@ export interface QueueFacts {
   readonly workload: WorkloadFacts | null;
   /** The additional Workloads that request more trainers, oldest first. */
   readonly additions: readonly AdditionFacts[];
+  /** The Workload for the broker and the coordinator before the trainers are due. */
+  readonly preparation?: EarlyWorkloadFacts;
+  /** The Workload for the preprocessing pods. */
+  readonly preprocessing?: EarlyWorkloadFacts;
+}
+
+export interface EarlyWorkloadFacts extends Omit<WorkloadFacts, 'trainers' | 'canGrow'> {
+  /** Number of pods that Kueue has assigned quota to. */
+  readonly pods: number;
 }
 
 /** The state of an addition: an extra Workload that requests quota for more trainers. */
@@ -154,6 +175,8 @@ export interface AdditionFacts extends Omit<WorkloadFacts, 'matchesSpec' | 'canG
 
 export interface WorkloadFacts {
   readonly name: string;
+  /** In Unix milliseconds. */
+  readonly createdAt?: number;
   /** `reserved`: quota is reserved, but admission checks are pending. `evicted`: the quota must be released. */
   readonly state: 'waiting' | 'reserved' | 'admitted' | 'evicted' | 'finished';
   /** False if the Workload was deactivated (spec.active). */
@@ -197,6 +220,10 @@ export function recentlyLostPod(facts: Facts, role: PodRole): GonePod | null {
 
 export function isRecent({ now }: Facts, { at }: GonePod): boolean {
   return now - at < recentMilliseconds;
+}
+
+export function hasNoPods({ pods, deployments }: Facts): boolean {
+  return pods.length === 0 && [...deployments.values()].every(({ replicas }) => replicas === 0);
 }
 
 export function podsOf({ pods }: Facts, role: PodRole): readonly PodFacts[] {

@@ -16,17 +16,24 @@ const streakResetMilliseconds = 600_000;
 export function deploymentFacts(deployment: Deployment): DeploymentFacts {
   const { spec, status } = deployment;
   const failure = status?.conditions?.find(({ type, status: is }) => type === 'ReplicaFailure' && is === 'True');
-  const message = failure?.message ?? '';
-  const reason = /exceeded quota/.test(message) ? 'QuotaExceeded' : 'PodsRefused';
-  const refusal = failure ? { reason, message: `${shortened(message)}${quotaRemedy(message)}` } : null;
+  const refusal = failure ? podRefusal(failure.message ?? '', deployment.metadata.labels?.[labels.role]) : null;
   return { replicas: spec.replicas ?? 1, refusal, ...(spec.paused && { faultyNodes: faultyNodesIn(deployment) }) };
 }
 
+/** Summarizes the API server's reason for rejecting a pod of this role. */
+export function podRefusal(message: string, role: string | undefined): Problem {
+  const reason = /exceeded quota/.test(message) ? 'QuotaExceeded' : 'PodsRefused';
+  return { reason, message: `${shortened(message)}${quotaRemedy(message, role)}` };
+}
+
 /** Names the job fields that set the container limits that a ResourceQuota requires. */
-function quotaRemedy(message: string): string {
+function quotaRemedy(message: string, role: string | undefined): string {
   const requiredLimits = [...message.matchAll(/(limits\.[\w-]+) for: /g)].map(([, field]) => field);
   if (requiredLimits.length === 0 || !message.includes('must specify')) return '';
-  const fields = 'spec.coordinator.resources (also used for the broker) and spec.trainers.resources';
+  const fields =
+    role === 'preprocessor'
+      ? 'spec.preprocessing.resources'
+      : 'spec.coordinator.resources (also used for the broker) and spec.trainers.resources';
   return `; create the job again with ${requiredLimits.join(' and ')} in ${fields}`;
 }
 

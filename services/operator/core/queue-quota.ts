@@ -11,8 +11,11 @@ export type QuotaStep =
   | { readonly kind: 'add'; readonly trainers: number }
   /** Reduces a Workload's quota to this many trainers. */
   | { readonly kind: 'shrink'; readonly name: string; readonly trainers: number }
-  /** Acts on an addition: `start` sets PodsReady, `giveBack` requeues, `withdraw` deletes and `decline` deactivates. */
-  | { readonly kind: 'start' | 'giveBack' | 'withdraw' | 'decline'; readonly name: string };
+  /**
+   * Acts on the named Workload: `start` and `stall` set and clear PodsReady, `giveBack` requeues, `withdraw` deletes and
+   * `decline` deactivates.
+   */
+  | { readonly kind: 'start' | 'stall' | 'giveBack' | 'withdraw' | 'decline'; readonly name: string };
 
 /** The next step toward quota for the requested trainers. `needed` is the number that should be running now. */
 export function quotaStep(facts: Facts, isOver: boolean, needed: number): QuotaStep | null {

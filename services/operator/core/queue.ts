@@ -2,9 +2,11 @@
 // Workload. Quota is released only when no pod uses it.
 
 import type { PodRole } from '@thaw/cluster/names.ts';
-import { type Facts, type Problem, podsOf } from './facts.ts';
+import { type Facts, hasNoPods, type Problem, podsOf } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { isKeptPaused } from './pausing.ts';
+import { preprocessorsWanted } from './preprocessing.ts';
+import { type EarlyStep, preparationStep, preprocessingStep, runsOnPreparation } from './queue-preprocessing.ts';
 import { type QuotaStep, quotaStep, trainerQuota } from './queue-quota.ts';
 
 /**
@@ -13,22 +15,31 @@ import { type QuotaStep, quotaStep, trainerQuota } from './queue-quota.ts';
  */
 export type WorkloadStep = 'ask' | 'renew' | 'start' | 'stall' | 'giveBack' | 'withdraw' | 'finish';
 
-export type QueueStep = WorkloadStep | QuotaStep;
+export type QueueStep = WorkloadStep | QuotaStep | EarlyStep;
 
 export function queueStep(facts: Facts, outcome: Outcome | null): QueueStep | null {
-  return quotaStep(facts, outcome !== null, trainersNeeded(facts)) ?? workloadStep(facts, outcome);
+  const isOver = outcome !== null;
+  const lifecycle = { isOver, isPaused: isKeptPaused(facts), hasRequiredPods: hasRequiredPods(facts) };
+  return (
+    preparationStep(facts, lifecycle) ??
+    preprocessingStep(facts, isOver || isStopped(facts) ? 0 : preprocessorsWanted(facts)) ??
+    quotaStep(facts, isOver, trainersNeeded(facts)) ??
+    workloadStep(facts, outcome)
+  );
 }
 
 function workloadStep(facts: Facts, outcome: Outcome | null): WorkloadStep | null {
   const { queue } = facts;
   if (queue === null) return null;
-  const { name, workload } = queue;
+  const { name, workload, preparation } = queue;
   const isEmpty = hasNoPods(facts);
-  if (workload === null) return name !== null && !outcome && !isKeptPaused(facts) && isEmpty ? 'ask' : null;
+  if (workload === null) {
+    return name !== null && !outcome && !isKeptPaused(facts) && isEmpty && !preparation ? 'ask' : null;
+  }
   if (name === null) return 'withdraw';
   const { state, isActive, matchesSpec, hasStarted } = workload;
   if (state === 'finished') return outcome || !isEmpty ? null : 'withdraw';
-  const shouldRun = !outcome && !isStopped(facts);
+  const shouldRun = !outcome && !isStopped(facts) && state === 'admitted';
   if (shouldRun && hasStarted !== hasRequiredPods(facts)) return hasStarted ? 'stall' : 'start';
   if (!isEmpty) return null;
   if (outcome) return 'finish';
@@ -57,14 +68,14 @@ export function isStopped(facts: Facts): boolean {
 /** Why Kueue has not admitted the job. Null if the job is admitted or not managed by Kueue. */
 export function notAdmitted(facts: Facts): Problem | null {
   const { job, queue } = facts;
-  if (queue === null || queue.name === null) return null;
+  if (queue === null || queue.name === null || runsOnPreparation(facts)) return null;
   if (queue.workload?.state === 'admitted') {
     // A job cannot scale below its minimum, so it must stop to release this quota.
     const evicted = queue.additions.find(({ state }) => state === 'evicted');
     return evicted && trainerQuota(facts) < job.spec.trainers.min ? evicted.problem : null;
   }
   const message = `the job is waiting in the queue ${queue.name}`;
-  return queue.workload?.problem ?? { reason: 'WaitingForQuota', message };
+  return (queue.workload ?? queue.preparation)?.problem ?? { reason: 'WaitingForQuota', message };
 }
 
 /** The requested number of trainers, capped by the Kueue quota. */
@@ -72,10 +83,6 @@ export function trainersAdmitted(facts: Facts): number {
   const { job, queue } = facts;
   const isQueued = queue !== null && queue.name !== null && queue.workload?.state === 'admitted';
   return Math.min(job.spec.trainers.replicas, isQueued ? trainerQuota(facts) : Number.POSITIVE_INFINITY);
-}
-
-export function hasNoPods({ pods, deployments }: Facts): boolean {
-  return pods.length === 0 && [...deployments.values()].every(({ replicas }) => replicas === 0);
 }
 
 /** The requested number of trainers, capped by the quota and by how many the job can use. */

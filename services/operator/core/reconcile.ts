@@ -2,13 +2,14 @@
 // missed actions are retried. Pure.
 
 import type { FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
-import { annotations, type PodRole } from '@thaw/cluster/names.ts';
-import { type Facts, podsOf } from './facts.ts';
+import { annotations } from '@thaw/cluster/names.ts';
+import { type Facts, hasNoPods, podsOf } from './facts.ts';
 import { type Relocation, relocationOf } from './faulty-nodes.ts';
 import { type Outcome, outcomeOf } from './outcome.ts';
-import { hasNoPods, isStopped, type QueueStep, queueStep, trainersAdmitted } from './queue.ts';
+import { holdsTrainers, preprocessorsWanted } from './preprocessing.ts';
+import { isStopped, type QueueStep, queueStep, trainersAdmitted } from './queue.ts';
 import { statusOf } from './status.ts';
-import { type CoordinatorRequest, waitsForEarlier, wantedPods } from './wanted-pods.ts';
+import { type CoordinatorRequest, type Wanted, waitsForEarlier, wantedPods } from './wanted-pods.ts';
 
 export interface Decision {
   /** True if the job's Deployments, Services and other objects must exist. Existing ones are not updated. */
@@ -22,7 +23,11 @@ export interface Decision {
   readonly takesOver: boolean;
   /** True if the namespace's workspace must be created. */
   readonly needsWorkspace: boolean;
-  readonly replicas: Readonly<Record<PodRole, number>>;
+  /** True if the Deployment of the preprocessing pods must be created. */
+  readonly needsPreprocessors: boolean;
+  /** True while the trainers wait for the copies, so that only a dry run can show whether their pods are admitted. */
+  readonly checksTrainers: boolean;
+  readonly replicas: Wanted['replicas'];
   /** The trainer pods to replace because of a node's fault. */
   readonly relocation: Relocation | null;
   /** The request to send to the coordinator. */
@@ -42,11 +47,14 @@ export function reconcile(facts: Facts): Decision {
   const outcome = outcomeOf(facts);
   const { replicas, request } = wantedPods(facts, outcome);
   const isDone = outcome !== null && facts.pods.length === 0 && Object.values(replicas).every((count) => count === 0);
+  const needsObjects = outcome === null && !isStopped(facts) && !waitsForEarlier(facts);
   return {
-    needsObjects: outcome === null && !isStopped(facts) && !waitsForEarlier(facts),
+    needsObjects,
     needsCredentials: replicas.broker > 0 && (hasNoPods(facts) || facts.deployments.size === 0),
     takesOver: facts.isForeign && outcome === null && (replicas.broker > 0 || !hasNoPods(facts)),
     needsWorkspace: outcome === null && needsWorkspace(facts),
+    needsPreprocessors: needsObjects && preprocessorsWanted(facts) > 0 && !facts.deployments.has('preprocessor'),
+    checksTrainers: needsObjects && holdsTrainers(facts),
     replicas,
     relocation: replicas.trainer > 0 && !isStopped(facts) ? relocationOf(facts) : null,
     request,
@@ -73,6 +81,7 @@ function advisedReplicas(facts: Facts): number | null {
   const { reported, isReachable } = facts.coordinator;
   const { autoscale, replicas } = facts.job.spec.trainers;
   if (autoscale === undefined || isStopped(facts) || !isReachable || !reported?.advice) return null;
+  if (holdsTrainers(facts)) return null;
   const workload = facts.queue?.workload;
   const advised =
     workload?.canGrow === false ? Math.min(reported.advice.trainers, workload.trainers) : reported.advice.trainers;

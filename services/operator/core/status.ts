@@ -11,6 +11,7 @@ import { conditionsOf } from './conditions.ts';
 import { activeTrainers, type CoordinatorProgress, type Facts, isKnownToRun, podsOf } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { isKeptPaused, pausedOf } from './pausing.ts';
+import { holdsTrainers } from './preprocessing.ts';
 import { isStopped, trainersNeeded } from './queue.ts';
 
 export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStatus {
@@ -60,7 +61,7 @@ function trainersOf(facts: Facts, isOver: boolean): FineTuneJobStatus['trainers'
   return {
     replicas: podsOf(facts, 'trainer').length,
     ready,
-    readyOfWanted: `${ready}/${isOver || isStopped(facts) ? 0 : trainersNeeded(facts)}`,
+    readyOfWanted: `${ready}/${isOver || isStopped(facts) || holdsTrainers(facts) ? 0 : trainersNeeded(facts)}`,
     selector: trainerSelector(facts.job.metadata.uid),
   };
 }
@@ -73,7 +74,7 @@ function stateOf(facts: Facts, outcome: Outcome | null): string {
   if (isStopped(facts)) return job.spec.suspend ? 'Suspended' : isKeptPaused(facts) ? 'Paused' : 'Queued';
   if (facts.isForeign) return 'Pending';
   const { reported, isReachable } = coordinator;
-  if (reported && isReachable) return reported.state;
+  if (reported && isReachable) return holdsTrainers(facts) ? 'Preprocessing' : reported.state;
   if (isKnownToRun(facts)) return 'Unreachable';
   if (coordinator.waitsFor?.reason === 'NotUploaded') return 'Pending';
   return pods.some(({ role, isRunning }) => role === 'coordinator' && isRunning) ? 'Preparing' : 'Pending';
@@ -114,8 +115,11 @@ const phaseTexts: Readonly<Record<string, string>> = {
   evaluate: 'evaluation',
 };
 
-/** Formats the current phase. Feature extraction can take hours on a large dataset, so it shows a percentage. */
+/** Formats the current phase. Copies and features can take hours on a large dataset, so they show a percentage. */
 function nowText({ phase, phaseRatio, outlook }: CoordinatorProgress): string | undefined {
+  if (outlook?.operation === 'Preprocessing') {
+    return `copies ${Math.floor((100 * outlook.samplesDone) / Math.max(1, outlook.samplesPlanned))}%`;
+  }
   if (outlook?.operation === 'Exporting') return 'export';
   if (outlook?.operation === 'Testing') return 'test';
   const text = phaseTexts[phase];

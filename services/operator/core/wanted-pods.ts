@@ -1,12 +1,14 @@
 // Computes the desired number of pods per role, and the coordinator request that must precede a change: trainers are
 // released and their state is saved before their pods are removed.
 
-import { annotations, type PodRole } from '@thaw/cluster/names.ts';
-import { type Facts, hasOtherEngine, podsOf } from './facts.ts';
+import { annotations, type PodRole, type RequiredRole } from '@thaw/cluster/names.ts';
+import { type Facts, hasNoPods, hasOtherEngine, podsOf } from './facts.ts';
 import { hasUnreportedFault } from './faulty-nodes.ts';
 import type { Outcome } from './outcome.ts';
 import { isOverdue } from './overdue.ts';
-import { hasNoPods, isStopped, trainersAdmitted, trainersNeeded } from './queue.ts';
+import { holdsTrainers, mayPreprocess, preprocessorQuota, preprocessorsWanted } from './preprocessing.ts';
+import { isStopped, trainersAdmitted, trainersNeeded } from './queue.ts';
+import { runsOnPreparation } from './queue-preprocessing.ts';
 
 export type CoordinatorRequest =
   | { readonly kind: 'scale'; readonly replicas: number }
@@ -15,7 +17,8 @@ export type CoordinatorRequest =
   | { readonly kind: 'cancel'; readonly reason: string };
 
 export interface Wanted {
-  readonly replicas: Readonly<Record<PodRole, number>>;
+  /** Preprocessing pods are listed only if they have a Deployment. */
+  readonly replicas: Readonly<Record<RequiredRole, number>> & { readonly preprocessor?: number };
   /** The request to send to the coordinator before the Deployments are scaled. */
   readonly request: CoordinatorRequest | null;
 }
@@ -27,6 +30,13 @@ const unschedulableReasons: readonly string[] = ['Unschedulable', 'WaitingForQuo
 export const lingerSeconds = 20;
 
 export function wantedPods(facts: Facts, outcome: Outcome | null): Wanted {
+  const wanted = requiredPods(facts, outcome);
+  if (!facts.deployments.has('preprocessor')) return wanted;
+  const preprocessor = outcome || isStopped(facts) ? 0 : Math.min(preprocessorsWanted(facts), preprocessorQuota(facts));
+  return { ...wanted, replicas: { ...wanted.replicas, preprocessor } };
+}
+
+function requiredPods(facts: Facts, outcome: Outcome | null): Wanted {
   if (outcome) return { replicas: afterEnd(facts), request: null };
   if (waitsForEarlier(facts)) return { replicas: currentReplicas(facts), request: null };
   // The operator cannot reach this coordinator. Terminating trainers trigger a checkpoint themselves.
@@ -38,15 +48,18 @@ export function wantedPods(facts: Facts, outcome: Outcome | null): Wanted {
   return isStopped(facts) ? suspending(facts) : running(facts);
 }
 
-/** Pods of a running job. Trainers start only after the coordinator has validated the job. */
+/** Pods of a running job. Trainers start only after the coordinator has validated the job and no longer holds them. */
 function running(facts: Facts): Wanted {
   const { trainer: now } = currentReplicas(facts);
   const replicas = trainersAsked(facts);
-  const wanted = trainersNeeded(facts);
+  const wanted = holdsTrainers(facts) || runsOnPreparation(facts) ? 0 : trainersNeeded(facts);
   const { reported, isReachable } = facts.coordinator;
   const pods = (trainer: number) => ({ broker: 1, coordinator: 1, trainer });
   if (!reported || !isReachable) return { replicas: pods(now), request: null };
-  if (reported.state === 'Suspended') return { replicas: pods(wanted), request: { kind: 'resume' } };
+  if (reported.state === 'Suspended') {
+    // The coordinator may hold the trainers once it has resumed.
+    return { replicas: pods(mayPreprocess(facts.job) ? now : wanted), request: { kind: 'resume' } };
+  }
   if (reported.state === 'Exporting') return { replicas: pods(now), request: null };
   const request: CoordinatorRequest | null = reported.trainersAsked === replicas ? null : { kind: 'scale', replicas };
   // Kubernetes removes pods first that are not ready, which are the released ones.
@@ -100,11 +113,11 @@ function afterEnd(facts: Facts): Wanted['replicas'] {
   return { ...currentReplicas(facts), trainer: 0 };
 }
 
-/** Replica counts during shutdown. Trainers, coordinator and broker stop in that order, one role at a time. */
+/** Replica counts during shutdown. Trainers and preprocessing pods stop first, then the coordinator, then the broker. */
 function teardownReplicas(facts: Facts): Wanted['replicas'] {
   const { coordinator, broker } = currentReplicas(facts);
   const has = (role: PodRole): boolean => facts.pods.some((pod) => pod.role === role);
-  if (has('trainer')) return { trainer: 0, coordinator, broker };
+  if (has('trainer') || has('preprocessor')) return { trainer: 0, coordinator, broker };
   return { trainer: 0, coordinator: 0, broker: has('coordinator') ? broker : 0 };
 }
 

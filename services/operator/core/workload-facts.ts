@@ -2,16 +2,17 @@
 
 import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/cluster/fine-tune-job.ts';
 import type { Workload } from '../objects/workload.ts';
-import type { AdditionFacts, Problem, QueueFacts, WorkloadFacts } from './facts.ts';
+import type { AdditionFacts, EarlyWorkloadFacts, Problem, QueueFacts, WorkloadFacts } from './facts.ts';
 
 /** The job's Kueue state, or null if Kueue does not manage it. `additions` is sorted oldest first. */
 export function queueFacts(
   job: FineTuneJob,
   workload: Workload | undefined,
   additions: readonly Workload[] = [],
+  { preparation, preprocessing }: Partial<Record<'preparation' | 'preprocessing', Workload | undefined>> = {},
 ): QueueFacts | null {
   const name = queueOf(job);
-  if (name === null && !workload && additions.length === 0) return null;
+  if (name === null && !workload && additions.length === 0 && !preparation && !preprocessing) return null;
   return {
     name,
     workload: workload ? workloadFacts(job, workload) : null,
@@ -19,17 +20,27 @@ export function queueFacts(
       ...commonFacts(addition),
       isElsewhere: isElsewhere(addition, workload),
     })),
+    ...(preparation && { preparation: earlyFacts(job, preparation) }),
+    ...(preprocessing && { preprocessing: earlyFacts(job, preprocessing) }),
   };
 }
 
+function earlyFacts(job: FineTuneJob, workload: Workload): EarlyWorkloadFacts {
+  const { trainers: _none, ...facts } = commonFacts(workload);
+  const requested = (role: string): number => workload.spec.podSets.find(({ name }) => name === role)?.count ?? 0;
+  const assignments = workload.status?.admission?.podSetAssignments ?? [];
+  const pods = assignments.reduce((sum, { name, count }) => sum + (count ?? requested(name)), 0);
+  return { ...facts, matchesSpec: isInQueueOf(job, workload), pods };
+}
+
+function isInQueueOf(job: FineTuneJob, { spec }: Workload): boolean {
+  return spec.queueName === queueOf(job) && (spec.priorityClassRef?.name ?? null) === priorityClassOf(job);
+}
+
 function workloadFacts(job: FineTuneJob, workload: Workload): WorkloadFacts {
-  const { spec } = workload;
   return {
     ...commonFacts(workload),
-    matchesSpec:
-      spec.queueName === queueOf(job) &&
-      (spec.priorityClassRef?.name ?? null) === priorityClassOf(job) &&
-      trainersOf(workload) === job.spec.trainers.replicas,
+    matchesSpec: isInQueueOf(job, workload) && trainersOf(workload) === job.spec.trainers.replicas,
     canGrow: !isAssignedByCheck(workload),
   };
 }
@@ -40,6 +51,7 @@ function commonFacts(workload: Workload): Omit<AdditionFacts, 'isElsewhere'> {
   const retained = trainersOf(workload) - (status.reclaimablePods?.find(isTrainerPodSet)?.count ?? 0);
   return {
     name: metadata.name,
+    ...(metadata.creationTimestamp && { createdAt: new Date(metadata.creationTimestamp).getTime() }),
     state: stateOf(workload),
     isActive: spec.active !== false,
     hasStarted: isTrue(workload, 'PodsReady'),

@@ -12,6 +12,7 @@ const normalReasons = [
   ...['Starting', 'Preparing', 'Gathering', 'Training', 'Exporting', 'Trained', 'Testing', 'Chosen'],
   ...['Suspending', 'Suspended', 'Paused', 'Cancelling', 'EarlierJobEnding', 'WaitingForQuota'],
   ...['TrainersStarting', 'TrainersLeaving', 'Cancelled', 'NewCredentials', 'Scheduled'],
+  ...['Preprocessing', 'MakingCopies', 'CopiesDone'],
 ];
 
 /** The job or sweep that an Event refers to. */

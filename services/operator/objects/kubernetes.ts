@@ -49,8 +49,10 @@ export interface Deployment extends KubernetesObject {
 }
 
 export interface PodTemplate {
+  readonly metadata?: Pick<ObjectMeta, 'labels' | 'annotations'>;
   readonly spec: {
     readonly containers: readonly Container[];
+    readonly imagePullSecrets?: readonly { readonly name: string }[];
     readonly nodeSelector?: Readonly<Record<string, string>>;
     readonly nodeName?: string;
     readonly affinity?: {
@@ -84,6 +86,7 @@ export interface Pod extends KubernetesObject {
 
 export interface Container {
   readonly name: string;
+  readonly image?: string;
   readonly resources?: {
     readonly requests?: Quantities;
     readonly limits?: Quantities;

@@ -37,14 +37,16 @@ export interface PodParts {
   readonly volumes: readonly Volume[];
   /** Resources of the container, unless the user sets them. */
   readonly resources: Resources;
-  /** Readiness probe of the container. */
-  readonly ready: Readonly<Record<string, unknown>>;
+  /** Readiness probe of the container. Without one, a running container is ready. */
+  readonly ready?: Readonly<Record<string, unknown>>;
   readonly graceSeconds: number;
   /** Labels besides those that all objects of the role have. */
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly affinity?: unknown;
   readonly topologySpreadConstraints?: readonly unknown[];
+  /** A pod template that is merged in before the user's. */
+  readonly inherited?: Readonly<Record<string, unknown>>;
 }
 
 export interface Volume {
@@ -81,7 +83,7 @@ export function podTemplate(job: FineTuneJob, parts: PodParts, fields: UserField
       volumes: volumes.map(({ name, source }) => ({ name, ...source })),
     },
   };
-  return overlaid(base, template);
+  return overlaid(overlaid(base, parts.inherited ?? {}), template);
 }
 
 function container({ role, image, command, env, ports, volumes, resources, ready }: PodParts, fields: UserFields) {
@@ -98,7 +100,7 @@ function container({ role, image, command, env, ports, volumes, resources, ready
       limits: { ...resources.limits, ...wanted?.limits },
     },
     ...restrictedContainer,
-    readinessProbe: ready,
+    ...(ready && { readinessProbe: ready }),
     volumeMounts: volumes.map(({ name, mountPath, isReadOnly, subPath }) => ({
       name,
       mountPath,

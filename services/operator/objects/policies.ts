@@ -22,6 +22,14 @@ export function policyObjects(job: FineTuneJob, { namespace }: Settings): readon
   ];
 }
 
+/** Lets preprocessing pods reach the coordinator, and lets nothing reach them. */
+export function preprocessorPolicies(job: FineTuneJob): readonly KubernetesObject[] {
+  const pods = { podSelector: { matchLabels: selectorOf(job, 'preprocessor') } };
+  const base = policy(job, 'coordinator', [ingressRule(ports.coordinator, [pods])]);
+  const name = `${base.metadata.name}-for-preprocessor`;
+  return [{ ...base, metadata: { ...base.metadata, name } }, policy(job, 'preprocessor', [])];
+}
+
 /** Lets an operator reach the coordinator of a job that it takes over, whose own policy may name another namespace. */
 export function takeoverPolicy(job: FineTuneJob, namespace: string): KubernetesObject {
   const base = policy(job, 'coordinator', [ingressRule(ports.coordinator, [operatorIn(namespace)])]);

@@ -161,6 +161,6 @@ function wholeMebibytes(bytes: number): number {
 }
 
 /** A number of bytes in Kubernetes' notation, such as 512Mi. */
-function mebibytes(bytes: number): string {
+export function mebibytes(bytes: number): string {
   return `${Math.ceil(bytes / 2 ** 20)}Mi`;
 }

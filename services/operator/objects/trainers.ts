@@ -38,6 +38,9 @@ const sidecarBypass = {
   'traffic.sidecar.istio.io/excludeOutboundPorts': `${ports.blobs},${ports.gradients}`,
 };
 
+/** Lets the Cluster Autoscaler remove a pod's node although the pod has an emptyDir. */
+export const safeToEvict = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' } as const;
+
 export function trainerObjects(
   job: FineTuneJob,
   { trainerImage, workspaceAccess, podUsers }: Settings,
@@ -59,17 +62,7 @@ export function trainerObjects(
         { name: 'tls-gradients', containerPort: ports.gradients },
         { name: 'metrics', containerPort: ports.metrics },
       ],
-      volumes: [
-        ...scratch,
-        { name: 'cache', mountPath: cacheFolder, source: { emptyDir: {} } },
-        {
-          name: 'certificates',
-          mountPath: certificatesFolder,
-          isReadOnly: true,
-          source: secretFiles(credentialsName(job), certificateKeys('trainer')),
-        },
-        ...shared,
-      ],
+      volumes: [...scratch, ...clientVolumes(job), ...shared],
       resources: size.resources,
       // Only a member that trains is ready, not one that loads, waits or was released.
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
@@ -77,7 +70,7 @@ export function trainerObjects(
       ...(shared.length > 0 && { labels: workspaceLabel(claimOf(job)) }),
       ...packing(job),
       ...(isOnOneNode && { affinity: workspaceAffinity(claimOf(job)) }),
-      annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true', ...sidecarBypass },
+      annotations: { ...safeToEvict, ...sidecarBypass },
     },
     { ...job.spec.trainers, tolerations: gpus > 0 ? [...gpuTolerations, ...tolerations] : tolerations },
   );
@@ -128,13 +121,8 @@ function graceSecondsOf({ spec }: FineTuneJob): number {
 
 function environment(job: FineTuneJob, size: TrainerSize): readonly EnvironmentVariable[] {
   const values = {
-    HOME: '/tmp',
     ...trainerMemory,
     ...(job.spec.trainers.gpus > 0 && loaderEnvironment),
-    THAW_REPLACED: '1',
-    THAW_COORDINATOR: coordinatorAddress(job),
-    THAW_CERTS: certificatesFolder,
-    THAW_CACHE: cacheFolder,
     THAW_TRAINER_LISTEN: `[::]:${ports.blobs}`,
     THAW_GRADIENT_PORT: String(ports.gradients),
     THAW_METRICS_LISTEN: `[::]:${ports.metrics}`,
@@ -142,9 +130,33 @@ function environment(job: FineTuneJob, size: TrainerSize): readonly EnvironmentV
     ...size.environment,
   };
   return [
+    ...clientEnvironment(job),
+    ...Object.entries(values).map(([name, value]) => ({ name, value })),
+    { name: 'THAW_NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
+  ];
+}
+
+/** The variables with which a trainer or a preprocessing pod connects to the coordinator. */
+export function clientEnvironment(job: FineTuneJob): readonly EnvironmentVariable[] {
+  const values = {
+    HOME: '/tmp',
+    THAW_REPLACED: '1',
+    THAW_COORDINATOR: coordinatorAddress(job),
+    THAW_CERTS: certificatesFolder,
+    THAW_CACHE: cacheFolder,
+  };
+  return [
     ...Object.entries(values).map(([name, value]) => ({ name, value })),
     { name: 'THAW_TRAINER_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
-    { name: 'THAW_NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
     secretValue('THAW_TOKEN', credentialsName(job), credentialKeys.token),
+  ];
+}
+
+/** The folders that `clientEnvironment` names. */
+export function clientVolumes(job: FineTuneJob): readonly Volume[] {
+  const certificates = secretFiles(credentialsName(job), certificateKeys('trainer'));
+  return [
+    { name: 'cache', mountPath: cacheFolder, source: { emptyDir: {} } },
+    { name: 'certificates', mountPath: certificatesFolder, isReadOnly: true, source: certificates },
   ];
 }

@@ -1,5 +1,5 @@
 // Builds a job's Kueue Workload: its pod sets, its queue, and the conditions that Kueue expects from a job controller.
-// Extra Workloads, called additions, request more trainers.
+// Extra Workloads, called additions, request more trainers. Two more cover the time before the trainers start.
 
 import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/cluster/fine-tune-job.ts';
 import { baseName, kueueLabels, labels, managerName, type PodRole } from '@thaw/cluster/names.ts';
@@ -7,6 +7,7 @@ import { brokerObjects } from './broker.ts';
 import { coordinatorObjects } from './coordinator.ts';
 import type { Deployment, KubernetesObject, ObjectCondition, PodTemplate } from './kubernetes.ts';
 import { ownerOf } from './owned.ts';
+import { type PreprocessorNeeds, preprocessorDeployment } from './preprocessors.ts';
 import type { Settings } from './settings.ts';
 import { trainerObjects } from './trainers.ts';
 
@@ -33,6 +34,8 @@ export interface PodSet {
   /** Role of the pods. */
   readonly name: string;
   readonly count: number;
+  /** Lets Kueue admit fewer pods than `count`. */
+  readonly minCount?: number;
   readonly template: PodTemplate;
 }
 
@@ -98,6 +101,43 @@ function podSetsOf(job: FineTuneJob, settings: Settings): readonly PodSet[] {
     });
 }
 
+/** The Workloads of a job that may have preprocessing pods, by the suffixes of their names. */
+export type EarlyKind = 'prepare' | 'preprocess';
+
+export function earlyName({ metadata }: FineTuneJob, kind: EarlyKind): string {
+  return `${baseName(metadata)}-${kind}`;
+}
+
+/** Builds the Workload for the broker and the coordinator alone, from the job's main Workload. */
+export function preparationOf(job: FineTuneJob, main: Workload): Workload {
+  const podSets = main.spec.podSets.filter(({ name }) => name !== 'trainer');
+  return { ...main, metadata: { ...main.metadata, name: earlyName(job, 'prepare') }, spec: { ...main.spec, podSets } };
+}
+
+/** Builds the Workload of the preprocessing pods. Any number of them is useful, so Kueue may admit a part. */
+export function preprocessingOf(
+  job: FineTuneJob,
+  main: Workload,
+  { settings, wanted }: { readonly settings: Settings; readonly wanted: PreprocessorNeeds & { podsWanted: number } },
+): Workload {
+  const template = preprocessorDeployment(job, settings, wanted).spec.template as PodTemplate;
+  const count = wanted.podsWanted;
+  const podSets = [{ name: 'preprocessor', count, ...(count > 1 && { minCount: 1 }), template }];
+  const metadata = { ...main.metadata, name: earlyName(job, 'preprocess') };
+  return { ...main, metadata, spec: { ...main.spec, podSets } };
+}
+
+/** Restricts a role to nodes with these labels, which makes Kueue assign the flavors that have them. */
+export function pinned(workload: Workload, role: PodRole, nodeLabels: Addition['nodeLabels']): Workload {
+  const podSets = workload.spec.podSets.map((podSet) => {
+    if (podSet.name !== role) return podSet;
+    const { template } = podSet;
+    const spec = { ...template.spec, nodeSelector: { ...template.spec.nodeSelector, ...nodeLabels } };
+    return { ...podSet, template: { ...template, spec } };
+  });
+  return { ...workload, spec: { ...workload.spec, podSets } };
+}
+
 export interface Addition {
   readonly name: string;
   readonly trainers: number;
@@ -111,9 +151,8 @@ export interface Addition {
 export function additionTo(first: Workload, { name, trainers, nodeLabels }: Addition): Workload {
   const { namespace, labels: current = {}, ownerReferences = [] } = first.metadata;
   const { queueName = '', priorityClassRef, priority } = first.spec;
-  const podSets = trainerSets(first).map(({ name: role, template }) => {
-    const spec = { ...template.spec, nodeSelector: { ...template.spec.nodeSelector, ...nodeLabels } };
-    return { name: role, count: trainers, template: { ...template, spec } };
+  const podSets = trainerSets(pinned(first, 'trainer', nodeLabels)).map(({ name: role, template }) => {
+    return { name: role, count: trainers, template };
   });
   return {
     apiVersion: kueueVersion,

@@ -2,7 +2,7 @@
 // reconciliation.
 
 import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
-import { type PodRole, roleName } from '@thaw/cluster/names.ts';
+import { type PodRole, requiredRoles, roleName } from '@thaw/cluster/names.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { jobKind } from '@thaw/job/schema/job.ts';
@@ -21,6 +21,7 @@ import type { Settings } from '../objects/settings.ts';
 import { resizedTemplate } from '../objects/trainer-size.ts';
 import type { CoordinatorLinks } from './coordinator-links.ts';
 import { makeObjects, makeWorkspace, removeObjects, writeCredentials } from './job-objects.ts';
+import type { Preprocessing } from './preprocessing.ts';
 import type { Takeovers } from './takeovers.ts';
 import type { Workloads } from './workloads.ts';
 
@@ -35,19 +36,24 @@ interface Dependencies {
   /** Takes over jobs whose credentials do not derive from this operator's master key. */
   readonly taken: Takeovers;
   readonly workloads: Workloads;
+  readonly preprocessing: Preprocessing;
 }
 
 /** Throws ApiRefusal, and SettingInvalid if the operator's settings are invalid. */
 export async function applyDecision(facts: Facts, decision: Decision, dependencies: Dependencies): Promise<void> {
-  const { api, settings, key, clock, log, deployments, links, taken, workloads } = dependencies;
+  const { api, settings, key, clock, log, deployments, links, taken, workloads, preprocessing } = dependencies;
   const { job, deployments: existing } = facts;
   if (decision.takesOver) await taken.begin(job);
   if (decision.needsCredentials) {
     await writeCredentials(api, job, { key, now: new Date(clock.wall()) });
     if (facts.isForeign) await taken.finish(job);
   }
-  if (decision.needsObjects && existing.size < 3) await makeObjects(api, job, { settings: await settings(), key });
+  const lacksRole = requiredRoles.some((role) => !existing.has(role));
+  if (decision.needsObjects && lacksRole) await makeObjects(api, job, { settings: await settings(), key });
   if (decision.needsWorkspace) await makeWorkspace(api, job, await settings());
+  // The dry run comes first, because the preprocessing pods count toward the namespace's ResourceQuota.
+  if (decision.checksTrainers) await preprocessing.checkTrainers(facts);
+  if (decision.needsPreprocessors) await preprocessing.create(facts);
   if (decision.queueStep) await workloads.carryOut(job, decision.queueStep);
   if (decision.request) await links.send(job, decision.request);
   if (decision.rescale !== null) {

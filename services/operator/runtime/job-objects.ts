@@ -7,15 +7,16 @@ import { pathOf } from '../adapters/resource-paths.ts';
 import { brokerObjects } from '../objects/broker.ts';
 import { coordinatorObjects } from '../objects/coordinator.ts';
 import { credentialsName, makeCredentials } from '../objects/credentials.ts';
-import type { KubernetesObject } from '../objects/kubernetes.ts';
+import type { Deployment, KubernetesObject } from '../objects/kubernetes.ts';
 import type { OperatorKey } from '../objects/operator-key.ts';
-import { policyObjects } from '../objects/policies.ts';
+import { policyObjects, preprocessorPolicies } from '../objects/policies.ts';
+import { type PreprocessorNeeds, preprocessorDeployment } from '../objects/preprocessors.ts';
 import { withPullSecrets } from '../objects/pull-secrets.ts';
 import type { Settings } from '../objects/settings.ts';
 import { trainerObjects } from '../objects/trainers.ts';
 import { workspaceObjects } from '../objects/workspace.ts';
 
-const roles: readonly PodRole[] = ['trainer', 'coordinator', 'broker'];
+const roles: readonly PodRole[] = ['preprocessor', 'trainer', 'coordinator', 'broker'];
 
 /**
  * Creates the job's objects. Existing ones are not updated, so a job keeps its original settings. Throws ApiRefusal.
@@ -32,6 +33,27 @@ export async function makeObjects(
     ...trainerObjects(job, settings),
   ];
   for (const object of objects) await api.create(withFingerprint(withPullSecrets(object, settings), key));
+}
+
+export interface PreprocessorOptions {
+  readonly settings: Settings;
+  readonly key: OperatorKey;
+  readonly needs: PreprocessorNeeds;
+  /** The job's coordinator. The pods run its image, which the settings no longer name after an upgrade. */
+  readonly coordinator: Deployment;
+}
+
+/** Creates the Deployment and the policies of the preprocessing pods. Throws ApiRefusal. */
+export async function makePreprocessors(
+  api: KubernetesApi,
+  job: FineTuneJob,
+  { settings, key, needs, coordinator }: PreprocessorOptions,
+): Promise<void> {
+  const { containers = [], imagePullSecrets = [] } = coordinator.spec.template?.spec ?? {};
+  const image = containers.find(({ name }) => name === 'coordinator')?.image ?? settings.image;
+  const same = { ...settings, image, imagePullSecrets: imagePullSecrets.map(({ name }) => name) };
+  for (const object of [...preprocessorPolicies(job), preprocessorDeployment(job, same, needs)])
+    await api.create(withFingerprint(withPullSecrets(object, same), key));
 }
 
 /** Creates the namespace's workspace, unless it is there. Throws ApiRefusal. */

@@ -1,85 +1,24 @@
 // The operator's whole loop, with an in-memory API server and a scripted coordinator.
 
 import assert from 'node:assert/strict';
-import { it, type TestContext } from 'node:test';
+import { it } from 'node:test';
 import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
-import { annotations, kueueLabels, labels, managerName, type PodRole } from '@thaw/cluster/names.ts';
+import { annotations, kueueLabels, managerName, type PodRole } from '@thaw/cluster/names.ts';
 import { nameLabel } from '@thaw/cluster/watched-namespaces.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { createLogger } from '@thaw/common/system/logger.ts';
-import type { JobSpec } from '@thaw/job/schema/job.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ApiRefusal } from '../adapters/kubernetes-api.ts';
-import type { Deployment, Pod } from '../objects/kubernetes.ts';
+import type { Deployment } from '../objects/kubernetes.ts';
 import { operatorKey } from '../objects/operator-key.ts';
-import { metaOf } from '../objects/owned.ts';
 import { settingsOf } from '../objects/settings.ts';
 import type { Workload } from '../objects/workload.ts';
-import { ApiServer, settled } from '../testing/api-server.ts';
-import { scriptedCoordinator, servedIn, someKey } from '../testing/scripted-coordinator.ts';
+import { settled } from '../testing/api-server.ts';
+import { scriptedCoordinator, someKey } from '../testing/scripted-coordinator.ts';
+import { aCluster, aPod, settings } from '../testing/small-cluster.ts';
 import { aJob } from '../testing/some-facts.ts';
 import { makeObjects } from './job-objects.ts';
-import { type OperatorOptions, runOperator } from './operator.ts';
-import type { JobObject } from './sweeps.ts';
 
-const settings = settingsOf({ image: 'thaw', trainerImage: 'thaw-trainer' }, 'thaw-system');
 const training = { state: 'Training', trainersReady: 2, trainersWanted: 2 };
 const inQueue = { labels: { [kueueLabels.queue]: 'night' } };
-
-/** A cluster with one job and an operator that has not started yet. The test controls the time. */
-async function aCluster(context: TestContext, spec: Partial<JobSpec> = {}) {
-  const api = new ApiServer();
-  const ending = new AbortController();
-  // An operator lets go of a coordinator when its job is gone.
-  context.after(async () => {
-    for (const one of api.all('FineTuneJob')) api.delete(one);
-    await settled();
-    ending.abort();
-  });
-  const job = api.put(servedIn(await temporaryFolder(context), aJob(spec)) as JobObject);
-  context.mock.timers.enable({ apis: ['setInterval'] });
-  const began = Date.now();
-  let passed = 0;
-  const deployment = (role: PodRole) =>
-    api.all<Deployment>('Deployment').find(({ metadata }) => metadata.labels?.[labels.role] === role);
-  const replicas = () => (['broker', 'coordinator', 'trainer'] as const).map((role) => deployment(role)?.spec.replicas);
-  return {
-    api,
-    job,
-    deployment,
-    replicas,
-    current: () => api.all<FineTuneJob>('FineTuneJob')[0],
-    /** Resolves when so many brokers, coordinators and trainers are wanted. */
-    untilReplicas: (...counts: number[]) => api.until(() => replicas().join() === counts.join()),
-    async start(changes: Partial<OperatorOptions> = {}) {
-      const operator = runOperator({
-        api,
-        settings: async () => settings,
-        key: someKey,
-        onlyNamespace: null,
-        ownNamespace: 'thaw-system',
-        clock: { monotonic: () => passed, wall: () => began + passed },
-        log: createLogger({ name: 'test', level: 'silent' }),
-        signal: ending.signal,
-        ...changes,
-      });
-      await operator.ready;
-      await settled();
-      return operator;
-    },
-    /** Advances the time, which triggers a resync. */
-    async pass(milliseconds: number) {
-      passed += milliseconds;
-      context.mock.timers.tick(2000);
-      await settled();
-    },
-  };
-}
-
-function aPod(job: FineTuneJob, role: PodRole, more: Partial<Pod> = {}): Pod {
-  const status = { phase: 'Running', containerStatuses: [{ name: role, restartCount: 0, state: { running: {} } }] };
-  return { apiVersion: 'v1', kind: 'Pod', metadata: metaOf(job, role, `${role}-pod`), status, ...more };
-}
 
 it("the operator creates a new job's Secret first, then its Deployments, then its workspace volume", async (context) => {
   const { api, job, start, untilReplicas, deployment, current } = await aCluster(context);

@@ -25,6 +25,7 @@ import type { Settings } from '../objects/settings.ts';
 import type { Workload } from '../objects/workload.ts';
 import { applyDecision } from './apply-decision.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
+import { preprocessingSetup } from './preprocessing.ts';
 import { refusedJobs } from './refused-jobs.ts';
 import { repeatJob } from './repeats.ts';
 import { statusWriter } from './status-writer.ts';
@@ -117,6 +118,7 @@ export function runOperator(options: OperatorOptions): Operator {
     written: (deployment) => deployments.put(deployment),
     monotonic: () => clock.monotonic(),
   });
+  const preprocessing = preprocessingSetup({ ...options, deployments });
   const refusals = refusedJobs(() => clock.monotonic());
   const statuses = statusWriter({
     api,
@@ -132,6 +134,7 @@ export function runOperator(options: OperatorOptions): Operator {
     if (!job || job.metadata.deletionTimestamp || !isOwn(job)) {
       if (job) refusals.forget(job.metadata.uid);
       taken.forget(key);
+      preprocessing.forget(key);
       return links.drop(key);
     }
     if (taken.isLost(job)) return links.drop(key);
@@ -143,7 +146,7 @@ export function runOperator(options: OperatorOptions): Operator {
       }
       const facts = await factsOf(job);
       const decision = reconcile(facts);
-      await applyDecision(facts, decision, { ...options, deployments, links, taken, workloads });
+      await applyDecision(facts, decision, { ...options, deployments, links, taken, workloads, preprocessing });
       refusals.forget(job.metadata.uid);
       if (!links.isConnecting(key)) await statuses.write(job, decision.status);
       if (decision.isExpired)
@@ -172,6 +175,7 @@ export function runOperator(options: OperatorOptions): Operator {
       earlier: partitionByLiveness(earlierPods, now).pods.map(({ name }) => name),
       coordinator: await links.facts(job, !isForeign && (factsByRole.get('coordinator')?.replicas ?? 0) > 0),
       queue: await workloads.facts(job),
+      refusals: preprocessing.refusals(job),
       now,
     };
   };

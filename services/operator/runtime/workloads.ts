@@ -9,6 +9,7 @@ import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { QueueFacts } from '../core/facts.ts';
 import type { QueueStep, WorkloadStep } from '../core/queue.ts';
+import type { EarlyStep } from '../core/queue-preprocessing.ts';
 import type { QuotaStep } from '../core/queue-quota.ts';
 import { queueFacts } from '../core/workload-facts.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
@@ -16,7 +17,12 @@ import { assignedTemplate, flavorsOf, type ResourceFlavor } from '../objects/pla
 import type { Settings } from '../objects/settings.ts';
 import {
   additionTo,
+  type EarlyKind,
+  earlyName,
   finished,
+  pinned,
+  preparationOf,
+  preprocessingOf,
   shrunk,
   stalled,
   started,
@@ -59,21 +65,29 @@ export function kueueWorkloads({ api, settings, onlyNamespace, clock, watch }: W
     const found = name === null ? null : await api.get<{ value: number }>(pathOf('WorkloadPriorityClass', null, name));
     return workloadOf(job, await settings(), found?.value ?? null);
   };
+  const makeEarly = async (job: FineTuneJob, step: EarlyStep): Promise<Workload> =>
+    step.kind === 'prepare'
+      ? preparationOf(job, await make(job))
+      : preprocessingOf(job, await make(job), { settings: await settings(), wanted: step.wanted });
 
   return {
     async facts(job) {
       if (queueOf(job) === null && !mirror) return null;
       const found = await find();
       await found?.filled;
-      return found && queueFacts(job, workloadFor(found, job), additionsFor(found, job));
+      if (!found) return null;
+      const [preparation, preprocessing] = [workloadFor(found, job, 'prepare'), workloadFor(found, job, 'preprocess')];
+      return queueFacts(job, workloadFor(found, job), additionsFor(found, job), { preparation, preprocessing });
     },
     async carryOut(job, step) {
       if (!mirror) return;
       const context = { api, mirror, job, now: new Date(clock.wall()) };
-      return typeof step === 'string' ? changeWorkload(context, step, make) : changeQuota(context, step);
+      if (typeof step === 'string') return changeWorkload(context, step, make);
+      if (step.kind !== 'prepare' && step.kind !== 'preprocess') return changeQuota(context, step);
+      await api.create(await makeEarly(job, step));
     },
     async template(job, role, current) {
-      const workload = mirror && workloadFor(mirror, job);
+      const workload = mirror && workloadOfRole(mirror, job, role);
       if (!workload?.status?.admission || queueOf(job) === null) return null;
       return assignedTemplate(workload, { role, flavors: await readFlavors(api, workload, role), current });
     },
@@ -93,14 +107,12 @@ async function changeWorkload(
   make: (job: FineTuneJob) => Promise<Workload>,
 ): Promise<void> {
   const { api, mirror, job, now } = context;
-  if (step === 'ask') return void (await api.create(await make(job)));
+  if (step === 'ask') return void (await api.create(await besideRunningPods(context, await make(job))));
   const workload = workloadFor(mirror, job);
   if (!workload) return;
   switch (step) {
     case 'renew':
       return mirror.put(await api.patch<Workload>(pathTo(workload), { spec: (await make(job)).spec }));
-    case 'stall':
-      return writeStatus(context, stalled(workload, now));
     case 'finish': {
       const isComplete = conditionOf(job, 'Complete')?.status === 'True';
       const message = conditionOf(job, isComplete ? 'Complete' : 'Failed')?.message ?? 'the job has ended';
@@ -119,6 +131,8 @@ async function changeQuota(context: StepContext, step: QuotaStep): Promise<void>
   switch (step.kind) {
     case 'start':
       return writeStatus(context, started(workload, now));
+    case 'stall':
+      return writeStatus(context, stalled(workload, now));
     case 'shrink':
       return writeStatus(context, shrunk(workload, step.trainers));
     case 'giveBack':
@@ -137,9 +151,20 @@ async function add({ api, mirror, job }: StepContext, trainers: number): Promise
   const first = workloadFor(mirror, job);
   if (!first) return;
   const name = `${additionPrefix(job)}${Math.max(0, ...additionsFor(mirror, job).map(numberOf)) + 1}`;
-  const flavors = await readFlavors(api, first, 'trainer');
-  const nodeLabels = Object.fromEntries(flavors.flatMap(({ spec }) => Object.entries(spec?.nodeLabels ?? {})));
-  await api.create(additionTo(first, { name, trainers, nodeLabels }));
+  await api.create(additionTo(first, { name, trainers, nodeLabels: await readNodeLabels(api, first, 'trainer') }));
+}
+
+/** Keeps a broker and a coordinator that run on the preparation's quota in their flavors. */
+async function besideRunningPods({ api, mirror, job }: StepContext, main: Workload): Promise<Workload> {
+  const preparation = workloadFor(mirror, job, 'prepare');
+  if (!preparation) return main;
+  const withBroker = pinned(main, 'broker', await readNodeLabels(api, preparation, 'broker'));
+  return pinned(withBroker, 'coordinator', await readNodeLabels(api, preparation, 'coordinator'));
+}
+
+async function readNodeLabels(api: KubernetesApi, workload: Workload, role: PodRole): Promise<Record<string, string>> {
+  const flavors = await readFlavors(api, workload, role);
+  return Object.fromEntries(flavors.flatMap(({ spec }) => Object.entries(spec?.nodeLabels ?? {})));
 }
 
 async function writeStatus({ api, mirror }: StepContext, workload: Workload): Promise<void> {
@@ -151,9 +176,18 @@ function readFlavors(api: KubernetesApi, workload: Workload, role: PodRole): Pro
   return Promise.all(names.map((name) => api.get<ResourceFlavor>(pathOf('ResourceFlavor', null, name))));
 }
 
-function workloadFor(mirror: Mirror<Workload>, { metadata }: FineTuneJob): Workload | undefined {
-  const found = mirror.objects.get(`${metadata.namespace}/${baseName(metadata)}`);
+/** The job's main Workload, or the one of this kind. */
+function workloadFor(mirror: Mirror<Workload>, job: FineTuneJob, kind?: EarlyKind): Workload | undefined {
+  const name = kind ? earlyName(job, kind) : baseName(job.metadata);
+  const found = mirror.objects.get(`${job.metadata.namespace}/${name}`);
   return found?.metadata.deletionTimestamp ? undefined : found;
+}
+
+/** The Workload on whose quota a role's pods start. */
+function workloadOfRole(mirror: Mirror<Workload>, job: FineTuneJob, role: PodRole): Workload | undefined {
+  if (role === 'preprocessor') return workloadFor(mirror, job, 'preprocess');
+  const preparation = role === 'trainer' ? undefined : workloadFor(mirror, job, 'prepare');
+  return preparation?.status?.admission ? preparation : workloadFor(mirror, job);
 }
 
 /** The additions of a job, oldest first. */

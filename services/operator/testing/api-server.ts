@@ -17,6 +17,8 @@ export async function settled(): Promise<void> {
 export class ApiServer implements KubernetesApi {
   /** The writes so far without those of events, as in `patch Deployment broker` or `replace FineTuneJob/status`. */
   readonly writes: string[] = [];
+  /** The objects of dry runs. */
+  readonly tried: KubernetesObject[] = [];
   /** The paths that were read. */
   readonly reads: string[] = [];
   /** Returns the error for a write, or for the path of a read; null accepts it. */
@@ -66,6 +68,11 @@ export class ApiServer implements KubernetesApi {
     if (this.#objects.has(objectPath(object))) return false;
     this.put({ ...object, metadata: { uid: `${this.#changes.length}-made`, generation: 1, ...object.metadata } });
     return true;
+  }
+
+  async dryRun(object: KubernetesObject): Promise<void> {
+    this.tried.push(object);
+    this.#accept(`dryRun ${object.kind}`);
   }
 
   async patch<T>(path: string, body: unknown): Promise<T> {

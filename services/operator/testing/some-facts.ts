@@ -101,6 +101,20 @@ const defaultStatus: CoordinatorStatus = {
   },
 };
 
+/** A job that may have preprocessing pods. */
+export function aVideoJob(changes: Partial<JobSpec> = {}, status?: FineTuneJobStatus): FineTuneJob {
+  return aJob({ task: 'videoClassification', ...changes }, status);
+}
+
+export type Copying = Partial<NonNullable<CoordinatorStatus['preprocessing']>>;
+
+/** The status of a coordinator that holds its trainers while three preprocessing pods work. */
+export function whileCopying(changes: Copying = {}) {
+  const pods = { podsWanted: 3, podsWorking: 3, holdsTrainers: true, samplesDone: 420, samples: 1000, fallback: '' };
+  const needs = { cores: 8, memoryBytes: 2 ** 31, scratchBytes: 2 ** 30 };
+  return { state: 'Gathering', trainersReady: 0, trainersWanted: 2, preprocessing: { ...pods, ...needs, ...changes } };
+}
+
 export interface SomeFacts extends Partial<Omit<Facts, 'deployments' | 'coordinator'>> {
   readonly replicas?: Partial<Record<PodRole, number>>;
   /** The coordinator's status, or null if it is unreachable. */

@@ -75,7 +75,7 @@ function newestEnded(facts: RepeatFacts): FineTuneJob | undefined {
 }
 
 function fromRun(run: FineTuneJob, { state, reason, progress, trainers }: FineTuneJobStatus): Shown {
-  const stated = (['Running', 'Suspended', 'Resizing'] as const).flatMap((type) => {
+  const stated = (['Running', 'Suspended', 'Resizing', 'Preprocessing', 'TrainersBlocked'] as const).flatMap((type) => {
     const { status, reason: why, message } = conditionOf(run, type) ?? {};
     return status && why ? [[type, { status, reason: why, message: `${run.metadata.name}: ${message}` }] as const] : [];
   });

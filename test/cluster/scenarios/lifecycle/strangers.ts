@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
-import { labels, type PodRole, ports } from '@thaw/cluster/names.ts';
+import { labels, ports, type RequiredRole } from '@thaw/cluster/names.ts';
 import { credentialsName } from '../../../../services/operator/objects/credentials.ts';
 import { apply, kubectl, readJob, until } from '../../kubectl.ts';
 import { changed } from '../../refused-jobs.ts';
@@ -40,7 +40,7 @@ export async function strangers(namespace: string): Promise<string> {
     });
     const pods = await podsOf(job);
     await Promise.all(pods.map((pod) => hasNoToken(pod, namespace)));
-    const speak = (role: PodRole, certificate: readonly string[] = []) => {
+    const speak = (role: RequiredRole, certificate: readonly string[] = []) => {
       const address = pods.find(({ metadata }) => metadata.labels[labels.role] === role)?.status.podIP ?? '';
       return speakTo(other, address, role, certificate);
     };
@@ -63,8 +63,8 @@ async function hasNoToken({ metadata, spec }: PodOfJob, namespace: string): Prom
   await kubectl('exec', metadata.name, '-n', namespace, '--', 'test', '!', '-e', tokenFolder);
 }
 
-type Speak = (role: PodRole, certificate?: readonly string[]) => Promise<string>;
-const roles: readonly PodRole[] = ['coordinator', 'broker', 'trainer'];
+type Speak = (role: RequiredRole, certificate?: readonly string[]) => Promise<string>;
+const roles: readonly RequiredRole[] = ['coordinator', 'broker', 'trainer'];
 
 async function keptOut(job: FineTuneJob, speak: Speak): Promise<string> {
   const { namespace } = job.metadata;
@@ -96,7 +96,7 @@ async function startStranger(namespace: string): Promise<void> {
   await kubectl('wait', '--for=condition=Ready', 'pod/stranger', '-n', namespace, '--timeout=60s');
 }
 
-const portOf: Readonly<Record<PodRole, number>> = {
+const portOf: Readonly<Record<RequiredRole, number>> = {
   coordinator: ports.coordinator,
   broker: ports.broker,
   trainer: ports.blobs,
@@ -105,7 +105,7 @@ const portOf: Readonly<Record<PodRole, number>> = {
 async function speakTo(
   namespace: string,
   address: string,
-  role: PodRole,
+  role: RequiredRole,
   [cert = '', key = '']: readonly string[],
 ): Promise<string> {
   const script = await readFile(new URL('stranger.mjs', import.meta.url), 'utf8');

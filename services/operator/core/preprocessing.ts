@@ -1,0 +1,103 @@
+// Decides how many preprocessing pods a job has, whether its trainers wait for them, and what the status reports about
+// both. The coordinator decides when the pods have failed for too long, so no problem here ends a job. Pure.
+
+import { type Condition, conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { annotations } from '@thaw/cluster/names.ts';
+import { type Facts, isRecent, type Problem, podsOf } from './facts.ts';
+
+type ConditionState = Pick<Condition, 'status' | 'reason' | 'message'>;
+
+/** The first version of the defaults with preprocessing pods. */
+const defaultsMin = 7;
+
+/** False if the job file rules out preprocessing pods. Otherwise, only the coordinator knows whether the job has any. */
+export function mayPreprocess({ spec }: FineTuneJob): boolean {
+  const { task, defaults = defaultsMin, preprocessing, train } = spec;
+  const isHeadOnly = train?.schedule?.preset === 'linear-probe';
+  return task === 'videoClassification' && defaults >= defaultsMin && preprocessing?.replicas !== 0 && !isHeadOnly;
+}
+
+/**
+ * Whether the trainers wait for the copies. A restarted coordinator holds them again until a pod has reported, which
+ * must not remove running trainers or leave their Kueue quota idle.
+ */
+export function holdsTrainers({ coordinator, deployments, queue }: Facts): boolean {
+  const areRequested = (deployments.get('trainer')?.replicas ?? 0) > 0 || Boolean(queue?.workload);
+  return coordinator.reported?.preprocessing?.holdsTrainers === true && !areRequested;
+}
+
+/** The number of preprocessing pods that a job wants while it is neither stopped nor over. */
+export function preprocessorsWanted({ job, coordinator, deployments, isForeign }: Facts): number {
+  if (isForeign || job.metadata.annotations?.[annotations.cancelled] !== undefined) return 0;
+  if (!coordinator.reported) return deployments.get('preprocessor')?.replicas ?? 0;
+  return coordinator.reported.preprocessing?.podsWanted ?? 0;
+}
+
+/** The pods that the job's Kueue quota covers. Kueue may admit fewer than were requested. */
+export function preprocessorQuota({ queue }: Facts): number {
+  if (!queue?.name) return Number.POSITIVE_INFINITY;
+  return queue.preprocessing?.state === 'admitted' ? queue.preprocessing.pods : 0;
+}
+
+/**
+ * The Preprocessing condition: true while the job wants preprocessing pods, and false once their part is over. A false
+ * condition outlives the coordinator. `isActive` is false for a job that is stopped or over.
+ */
+export function preprocessingCondition(facts: Facts, isActive: boolean): ConditionState | undefined {
+  const { reported } = facts.coordinator;
+  const before = conditionOf(facts.job, 'Preprocessing');
+  const ended = before?.status === 'False' ? before : undefined;
+  if (!isActive || reported?.state === 'Suspended') return ended;
+  if (!reported) return before;
+  if (!reported.preprocessing) return ended;
+  if (reported.preprocessing.podsWanted > 0) return { status: 'True', ...activityOf(facts) };
+  if (ended) return ended;
+  const { fallback } = reported.preprocessing;
+  if (fallback === '') return { status: 'False', reason: 'CopiesDone', message: 'the compact copies are made' };
+  // The pods are about to be removed, and their problem with them.
+  const cause = before && before.reason !== workingReason ? ` (${before.reason}: ${before.message})` : '';
+  const message = `the trainers make the missing copies: ${fallback}${cause}`;
+  return { status: 'False', reason: 'LeftToTrainers', message };
+}
+
+/** The Running condition of a job whose trainers wait for the copies. */
+export function runningWhileHeld(facts: Facts): ConditionState {
+  if ((facts.coordinator.reported?.preprocessing?.podsWorking ?? 0) > 0) {
+    const message = 'preprocessing pods make the compact copies; the trainers start when these are nearly done';
+    return { status: 'True', reason: 'Preprocessing', message };
+  }
+  const { reason, message } = activityOf(facts);
+  return { status: 'False', reason: reason === workingReason ? 'Starting' : reason, message };
+}
+
+/** Present while the API server would reject the pod of a trainer that waits for the copies. */
+export function trainersBlockedCondition(facts: Facts): ConditionState | undefined {
+  const refusal = facts.refusals?.trainer;
+  if (!refusal || !holdsTrainers(facts)) return undefined;
+  const message = `the cluster would reject the trainers' pods, which start after preprocessing: ${refusal.message}`;
+  return { status: 'True', reason: refusal.reason, message };
+}
+
+const workingReason = 'MakingCopies';
+
+function activityOf(facts: Facts): Problem {
+  const { podsWanted = 0, podsWorking = 0 } = facts.coordinator.reported?.preprocessing ?? {};
+  // The coordinator counts a deleted pod for some time.
+  const working = Math.min(podsWorking, podsOf(facts, 'preprocessor').filter(({ isRunning }) => isRunning).length);
+  const count = `${working} of ${podsWanted} preprocessing pods are working`;
+  const problem = working < podsWanted ? problemOf(facts, podsWanted) : null;
+  return { reason: problem?.reason ?? workingReason, message: problem ? `${count}; ${problem.message}` : count };
+}
+
+/** Why fewer pods work than the job wants. A pod that keeps crashing is also reported while it runs. */
+function problemOf(facts: Facts, wanted: number): Problem | null {
+  const refusal = facts.deployments.get('preprocessor')?.refusal ?? facts.refusals?.preprocessor;
+  if (refusal) return refusal;
+  const pod =
+    podsOf(facts, 'preprocessor').find(({ problem }) => problem !== null) ??
+    facts.gone.find((gone) => gone.role === 'preprocessor' && isRecent(facts, gone));
+  if (pod?.problem) return { reason: pod.problem.reason, message: `${pod.name}: ${pod.problem.message}` };
+  const [workload, quota] = [facts.queue?.preprocessing, preprocessorQuota(facts)];
+  if (!workload || quota >= wanted) return null;
+  return quota === 0 ? workload.problem : { reason: workingReason, message: `Kueue has admitted ${quota}` };
+}
