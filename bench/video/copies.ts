@@ -9,8 +9,9 @@ import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { packBlocks } from '@thaw/trainer/cache/block-positions.ts';
 import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
-import type { Level, SampleRef } from '@thaw/trainer/cache/level.ts';
+import { copyRefs, type SampleRef } from '@thaw/trainer/cache/level.ts';
 import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
+import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
 import { openJobLoader } from '@thaw/trainer/train/stage/load-job-model.ts';
 import { stageInput } from '@thaw/trainer/train/stage/stage-input.ts';
 import pMap from 'p-map';
@@ -38,7 +39,7 @@ export function benchCopies({ datasets, passes = 5 }: BenchmarkOptions, print: P
         await writeFile(path.join(folder, 'clips', split, `class${i % 2}`, `${i}.mp4`), [video, split]);
       }
     }
-    const paths = [await openDataPath(folder, 5), await openDataPath(folder, 6)];
+    const paths = [await openDataPath(folder, 5), await openDataPath(folder, 7)];
     const runs: CopiesResult[] = [];
     for (let pass = 0; pass < passes; pass++) for (const measure of paths) runs.push(await measure(pass));
     return runs.slice(0, paths.length).map((first) => {
@@ -50,6 +51,13 @@ export function benchCopies({ datasets, passes = 5 }: BenchmarkOptions, print: P
     });
   });
 }
+
+const unsupervised = {
+  engineClass: { cpuFeatures: '' },
+  board: progressBoard(newBoardBuffer()),
+  wait: <T>(work: Promise<T>) => work,
+  checkCanceled: async () => undefined,
+};
 
 /** Returns a function that measures one pass and one epoch, on an empty store. */
 async function openDataPath(folder: string, defaults: number): Promise<(epoch: number) => Promise<CopiesResult>> {
@@ -77,10 +85,10 @@ async function openDataPath(folder: string, defaults: number): Promise<(epoch: n
     const [counts, cache] = [noFeatureCounts(), path.join(folder, `cache-${defaults}-${epoch}`)];
     const store = openFeatureStore({ context, memoryBytes: 0, cacheDirectory: cache, counts, log: console });
     const timed = async (stage: number, refs: readonly SampleRef[]): Promise<number> => {
-      const options = { ...loader, store, counts, blockSize, engineClass: { cpuFeatures: '' } };
-      const { levels, loadRows, releaseRow } = stageInput(options, prepared.job.stages.slice(stage));
-      const level = levels[0] as Level;
-      if (level.isCopy) await store.reserve([{ level, refs: refsOf(plainView) }], [], 'sharing');
+      const options = { ...loader, ...unsupervised, store, counts, blockSize, hasPrefix: stage === 0 };
+      const { level, views } = stageInput(options, prepared.job.stages.slice(stage));
+      const { loadRows, releaseRow } = views;
+      if (level.isCopy) await store.reserve([{ level, refs: copyRefs(refs) }], [], 'sharing');
       const load = async (block: readonly SampleRef[]): Promise<void> => {
         for (const row of await loadRows(block, [])) {
           batch.set(row as Uint8Array);

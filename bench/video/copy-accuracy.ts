@@ -46,10 +46,9 @@ export async function benchCopyAccuracy({ datasets }: BenchmarkOptions, print: P
 async function appendClips(bytes: string, folder: string): Promise<void> {
   const reader = openClipReader({ settings, augment: defaultAugmentation });
   const copies = reader.copies as SampleCopies;
-  const make = await copies.prepare({ bytes });
   const clips = {
     originals: reader.read({ bytes }, null),
-    copies: make().then((copy) => copies.read(copy, null)),
+    copies: copies.make({ bytes }).then((copy) => copies.read(copy, null)),
     bilinear: decodeClip(bytes, {}, { ...settings, height: largeSize, width: largeSize }),
   };
   await Promise.all(Object.entries(clips).map(async ([name, clip]) => appendFile(path.join(folder, name), await clip)));

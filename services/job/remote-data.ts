@@ -6,6 +6,11 @@ export function hasRemoteData({ data }: ResolvedJob): boolean {
   return /^(s3|https?):/.test(data.source);
 }
 
+/** Whether compact copies are the only input of training, so that they can be made before a trainer starts. */
+export function extractsFromCopies({ stages }: ResolvedJob): boolean {
+  return stages.every(({ readsCopies }) => readsCopies);
+}
+
 /**
  * Whether the extraction pass leaves out most of the test set. A last stage on compact copies is tested on the originals, which
  * would be downloaded twice for features that only a rollback reads.

@@ -6,6 +6,7 @@ import type { Graph } from '@thaw/graph/graph.ts';
 import { prefixComputes, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { rankedCount } from '@thaw/graph/stages/ranked.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { ClipAugmentation } from '@thaw/tasks/modalities/clips/augment-clip.ts';
 import { type CopyFormat, copyFormat } from '@thaw/tasks/modalities/clips/copies/copy-layout.ts';
 import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
@@ -17,10 +18,11 @@ export function withCopyStages(job: ResolvedJob, graph: Graph): ResolvedJob {
   const isOpen = job.stages.some(({ select, boundary }) => rankedCount(select) !== null && !boundary);
   if (isOpen || !formatOf(job)) return job;
   const hasPrefix = widestCuts(graph, job.stages).map(({ partition }) => prefixComputes(partition));
-  const stages = job.stages.map((stage, index) =>
-    hasPrefix[index] ? stage : { ...stage, readsCopies: true as const },
-  );
-  return { ...job, stages };
+  return { ...job, stages: job.stages.map((stage, index) => (hasPrefix[index] ? stage : onCopies(stage))) };
+}
+
+export function onCopies(stage: ResolvedStage): ResolvedStage {
+  return { ...stage, readsCopies: true };
 }
 
 /** Null unless a stage reads copies. */

@@ -44,10 +44,7 @@ export async function measureDecoding(
   const copies = jobCopyFormat(prepared.job) && reader.copies;
   if (!copies) return { decodeSeconds };
   const made: Uint8Array[] = [];
-  const making = await timed(samples, async (sample) => {
-    const make = await copies.prepare(sample);
-    made.push((await Promise.all([make(), reader.read(sample, null)]))[0]);
-  });
+  const making = await timed(samples, async (sample) => made.push(await copies.make(sample)));
   return { decodeSeconds, copySeconds: { making, reading: await timed(made, (copy) => copies.read(copy, null)) } };
 }
 

@@ -107,7 +107,7 @@ export function withoutCompilation(prepared: PreparedJob): PreparedJob {
 
 /** CPU time per clip. */
 export interface CopySeconds {
-  /** Decoding the video once, for its features and its copy, and encoding the copy. */
+  /** Decoding the video and encoding its copy. */
   readonly making: number;
   /** Decoding one view from the copy. */
   readonly reading: number;

@@ -12,7 +12,7 @@ import { stageRules } from '@thaw/job/rules/stage-rules.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { withActivationCheckpoints } from './activation-checkpoints.ts';
 import { jobRepaysCompilation } from './compile-default.ts';
-import { withCopyStages } from './copy-stages.ts';
+import { jobCopyFormat, onCopies, withCopyStages } from './copy-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { withStageBoundaries } from './stage-boundaries.ts';
 
@@ -39,6 +39,14 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
     sets: 'training on compact copies of the clips',
     why: 'Decoding the originals in every epoch leaves the GPU idle.',
     apply: (job, { spec, graph }) => (hasClips(spec) ? withCopyStages(job, graph) : job),
+  },
+  {
+    name: 'copies-throughout',
+    since: 7,
+    when: '`compact-copies` applies to a stage',
+    sets: 'the same copies as the input of the head search and of all other stages',
+    why: 'Each video is then decoded once, which needs no GPU.',
+    apply: (job) => (jobCopyFormat(job) ? { ...job, stages: job.stages.map(onCopies) } : job),
   },
   {
     name: 'activation-checkpoints',

@@ -121,9 +121,10 @@ export function stageBytes(
   // Ranking the blocks takes the gradients of all of them.
   const gradientTensors = selectTrainable(graph, withEveryBlock(stage, graph).select).tensors;
   const gradientBytes = gradientTensors.reduce((sum, { shape }) => sum + elementsOf(shape), 0) * floatBytes;
-  const levelBytes = stage.readsCopies
-    ? copySizes(prepared).cacheBytes
-    : cachedSamples(prepared, viewsUsed(prepared, plan)) * cachedSampleBytes(prepared, partition);
+  const levelBytes =
+    stage.readsCopies && !prefixComputes(partition)
+      ? copySizes(prepared).cacheBytes
+      : cachedSamples(prepared, viewsUsed(prepared, plan)) * cachedSampleBytes(prepared, partition);
   const featureBytes = Math.min(levelBytes, job.trainers.cache?.memoryBytes ?? featureBytesMax);
   const searchBytes = planned === prepared.stages[0] ? headSearchBytes(prepared) : 0;
   if (job.trainers.gpus > 0) {

@@ -43,7 +43,7 @@ export interface ResolvedStage {
    * in every epoch, and caches none.
    */
   readonly views?: 'plain' | 'fresh';
-  /** Set if the stage trains and validates on compact copies of the clips (ADR 45). It has no frozen prefix. */
+  /** Set if the stage trains and validates on compact copies of the clips (ADR 45). */
   readonly readsCopies?: true;
   /** Set if the stage runs without the job's adapters, which are still zero. Its features then serve other jobs too. */
   readonly skipsAdapters?: true;

@@ -63,10 +63,10 @@ it('a run that is killed in the head stage resumes to the same weights with an e
   assert.deepEqual([head, weightsDigest], [alone?.head, alone?.weightsDigest]);
 });
 
-it('a LoRA stage without a gain caches only copies, and leaves the model of the head-only job', async () => {
+it('a LoRA stage without a gain caches only copies, and leaves the model of the head stage', async () => {
   const cache = await ownCache(path.join(cwd, 'cache'));
-  const run = async (out: string, field: string) => {
-    await thawOutput(['run', 'job.yaml', '--trainers', '1', '--out', out, '--set', field], {
+  const run = async (out: string, ...fields: string[]) => {
+    await thawOutput(['run', 'job.yaml', '--trainers', '1', '--out', out, ...fields.flatMap((one) => ['--set', one])], {
       cwd,
       env: { THAW_CACHE: cache },
     });
@@ -74,21 +74,21 @@ it('a LoRA stage without a gain caches only copies, and leaves the model of the 
   };
   const cachedRows = async () =>
     (await packsBelow(path.join(cache, 'features'))).flatMap(({ index }) => index.samples).length;
-  const probe = await run('probe', 'train.schedule={preset: linear-probe}');
-  assert.equal(probe.featureCache?.computed, 48);
   const staged = await run('staged', 'output.metric=accuracy');
   assert.deepEqual(
-    [staged.stages[1]?.epochs, staged.stages[1]?.rolledBack],
-    [3, { toEpoch: probe.stages[0]?.best.epoch }],
+    [staged.stages[1]?.epochs, staged.stages[1]?.rolledBack, staged.featureCache?.computed],
+    [3, { toEpoch: staged.stages[0]?.best.epoch }, 48],
   );
-  assert.deepEqual([staged.weightsDigest, staged.featureCache?.computed], [probe.weightsDigest, 0]);
   // The search has stored its 40 clips at both depths, and the same clips have copies.
   assert.equal(await cachedRows(), 48 + 40 + 40);
-  const again = await run('again', 'output.metric=accuracy');
+  const shorter = await run('shorter', 'output.metric=accuracy', 'epochs=2');
   assert.deepEqual(
-    [again.stepsReused, again.head, again.weightsDigest],
-    [again.steps, probe.head, probe.weightsDigest],
+    [shorter.stepsReused, shorter.stages[1]?.epochs, shorter.head, shorter.weightsDigest],
+    [staged.stages[0]?.steps, 2, staged.head, staged.weightsDigest],
   );
+  // A head-only job reads the originals, so it shares only the features of the test set.
+  const probe = await run('probe', 'train.schedule={preset: linear-probe}');
+  assert.equal(probe.featureCache?.computed, 40);
 });
 
 it('predict, serve and onnxruntime give the same probabilities', async (context) => {

@@ -251,11 +251,8 @@ export interface RowReader {
 
 /** Compact copies of samples: lossy, of one size, and much cheaper to read. One copy serves all views of its sample. */
 export interface SampleCopies extends Pick<RowReader, 'key' | 'rowBytes'> {
-  /**
-   * Reads the sample's header, and returns a function that makes the copy. That function shares a decoder run with the
-   * reads of the sample that start in the same turn of the event loop. Both throw BadSample.
-   */
-  prepare(sample: Sample): Promise<() => Promise<Uint8Array>>;
+  /** Throws BadSample. */
+  make(sample: Sample): Promise<Uint8Array>;
   /** Like RowReader.read(). */
   read(copy: Uint8Array, stream: RandomStream | null): Promise<Uint8Array>;
 }

@@ -6,7 +6,7 @@ import { discoverRows } from './discover-rows.ts';
 import type { FeatureSourceOptions } from './feature-options.ts';
 import type { Purpose } from './feature-store.ts';
 import { followingMax } from './input-level.ts';
-import type { Level, SampleRef } from './level.ts';
+import type { Demand, Level, SampleRef } from './level.ts';
 import { costsOf } from './level-costs.ts';
 import type { ReadAhead } from './read-ahead.ts';
 import { fitOf } from './store-fit.ts';
@@ -14,11 +14,12 @@ import { fitOf } from './store-fit.ts';
 /** See Purpose. `joining` is like `training`, but waits for no rows: they are cached as the steps read them. */
 export type FillPurpose = 'reading' | 'training' | 'joining';
 
+/** `inputs` are other rows that are cached as far as room is left. */
 export interface CacheFiller {
   /** Computes and caches the missing rows of `refs`, as a progress phase of its own. The first ones have priority. */
-  fill(refs: readonly SampleRef[], purpose?: FillPurpose): Promise<void>;
+  fill(refs: readonly SampleRef[], purpose?: FillPurpose, inputs?: readonly Demand[]): Promise<void>;
   /** Reserves the shared store for all samples of the extraction pass. The first ones have priority. */
-  beginSharing(refs: readonly SampleRef[]): Promise<void>;
+  beginSharing(refs: readonly SampleRef[], inputs?: readonly Demand[]): Promise<void>;
   /** The number of samples that share() would store a row of. */
   countUnshared(refs: readonly SampleRef[]): number;
   /** Adds the rows of `refs` to the shared store, which has them after its next flush. `upcoming` follow. */
@@ -32,26 +33,25 @@ const discoveryShareMax = 0.02;
 const discoveryPauseMillisecondsMax = 60_000;
 
 /** `target` is the level that the stage reads: its boundary, the decoded samples or their compact copies. */
-export function cacheFiller(target: Level, queue: ReadAhead, options: FeatureSourceOptions): CacheFiller {
+export function cacheFiller(
+  target: Level,
+  queue: ReadAhead,
+  options: FeatureSourceOptions,
+  discover = (refs: readonly SampleRef[]) => discoverRows(refs, options),
+): CacheFiller {
   const { routes, inputLevel, store, board, blockSize, wait, reserve = store.reserve.bind(store) } = options;
   const laterLevels = [...(routes.at(-1)?.passes ?? []), ...(inputLevel && inputLevel !== target ? [inputLevel] : [])];
   const isMissing = (ref: SampleRef): boolean => store.tierOf(target, ref) === null;
   let [nextDiscovery, hasReportedFull] = [0, false];
 
-  const reserveFor = (refs: readonly SampleRef[], purpose: Purpose): Promise<void> =>
-    wait(
-      reserve(
-        [{ level: target, refs }],
-        laterLevels.map((level) => ({ level, refs })),
-        purpose,
-      ),
-    );
+  const reserveFor = (refs: readonly SampleRef[], purpose: Purpose, inputs: readonly Demand[] = []): Promise<void> =>
+    wait(reserve([{ level: target, refs }], [...laterLevels.map((level) => ({ level, refs })), ...inputs], purpose));
 
   /** Another trainer or job may be computing the same rows. */
   const discoverAgain = async (refs: readonly SampleRef[]): Promise<void> => {
     const [started, { verified }] = [performance.now(), options.counts];
     if (started < nextDiscovery) return;
-    await discoverRows(refs, options);
+    await discover(refs);
     if (options.counts.verified === verified)
       nextDiscovery =
         performance.now() + Math.min(discoveryPauseMillisecondsMax, (performance.now() - started) / discoveryShareMax);
@@ -82,10 +82,10 @@ export function cacheFiller(target: Level, queue: ReadAhead, options: FeatureSou
   };
 
   return {
-    async fill(refs, purpose = 'reading') {
-      if (refs.some(isMissing)) await discoverRows(refs, options);
+    async fill(refs, purpose = 'reading', inputs) {
+      if (refs.some(isMissing)) await discover(refs);
       if (purpose === 'reading' && !refs.some(isMissing)) return;
-      await reserveFor(refs, purpose === 'reading' ? purpose : 'training');
+      await reserveFor(refs, purpose === 'reading' ? purpose : 'training', inputs);
       const isSmall = target.rowBytes < streamedRowBytesMin;
       // Compact copies are prefetched to the local disk, so that training continues while the store is down.
       const isInBackground = target.isCopy ? purpose !== 'reading' : isSmall && purpose === 'joining';
@@ -102,9 +102,9 @@ export function cacheFiller(target: Level, queue: ReadAhead, options: FeatureSou
       hasReportedFull = true;
       options.onFull?.({ ...fitOf(store, target, refs), what: options.level ? 'features' : target.name });
     },
-    async beginSharing(refs) {
-      await discoverRows(refs, options);
-      return reserveFor(refs, 'sharing');
+    async beginSharing(refs, inputs) {
+      await discover(refs);
+      return reserveFor(refs, 'sharing', inputs);
     },
     countUnshared: (refs) => unshared(refs).length,
     async share(refs, upcoming) {

@@ -1,100 +1,73 @@
-// Caches compact copies of clips as a level (ADR 45). A row is one sample's copy, which serves all its views. A stage that
-// reads copies sees their pixels even if it has to make them first, so the weights do not depend on the cache.
+// Caches compact copies of clips as a level (ADR 45). A row is one sample's copy, which serves all its views. A missing
+// copy is made before it is read, so the weights do not depend on the cache.
 
-import { plainView } from '@thaw/common/data/epoch-order.ts';
-import {
-  type CachedInput,
-  type CopyUse,
-  type InputLevelOptions,
-  type LoadBlock,
-  releaseRow,
-  rowsOfBlock,
-} from './input-level.ts';
-import { type Entry, type Level, refKey, type SampleRef } from './level.ts';
+import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { SampleCopies } from '@thaw/tasks/modalities/modality.ts';
+import { type CacheFiller, cacheFiller } from './cache-filler.ts';
+import type { FeatureSourceOptions } from './feature-options.ts';
+import { type CachedInput, cachedInput, rowsOfBlock } from './input-level.ts';
+import { copyRef, copyRefs, type Level, type SampleRef } from './level.ts';
+import { inputKey } from './prefix-key.ts';
+import { ReadAhead } from './read-ahead.ts';
+import type { PackTier } from './tiers/pack-tier.ts';
 
-/** The level's name in logs and in the cache's listing. */
-export const copyLevelName = 'copies';
+export interface CopyOptions
+  extends Pick<
+    FeatureSourceOptions,
+    'store' | 'counts' | 'board' | 'blockSize' | 'blocksAhead' | 'loadBlock' | 'wait' | 'checkCanceled' | 'onFull'
+  > {
+  /** How many copies of each kind of writer are made again and compared. */
+  readonly comparedCopies: number;
+}
 
-/** `loadBlock` and `loadRows` read from copies. */
-export interface CachedCopies extends CachedInput {
+/** All methods take the refs of any views. */
+export interface Copies extends CacheFiller, Pick<CachedInput, 'loadRows' | 'needsFile'> {
   readonly level: Level;
-  /** Reads originals, and makes the missing copies that the cache has room for in the same decoder run. */
-  readonly loadOriginals: LoadBlock;
-  /** Like `loadBlock`, for filling the cache: a missing copy does not count as a cache miss. */
-  readonly fillBlock: LoadBlock;
+  /** Finds the copies that other processes have stored. */
+  discover(refs: readonly SampleRef[]): Promise<void>;
 }
 
-export interface CopyLevelOptions extends Omit<InputLevelOptions, 'blockSize'> {
-  /** The size of a decoded sample. */
-  readonly rowBytes: number;
-}
-
-export function cachedCopies({ level, store, counts, rowBytes, loadBlock }: CopyLevelOptions): CachedCopies {
-  const isAbsent = (ref: SampleRef): boolean => store.tierOf(level, copyRef(ref)) === null;
-  const needsFile = (ref: SampleRef): boolean => !usesCopy(ref) || isAbsent(ref);
-  const isWanted = (ref: SampleRef): boolean => hasCopy(ref) && store.storable(level, [copyRef(ref)]).length > 0;
-
-  const loadAndStore: LoadBlock = async (refs, following, uses) => {
-    const { copies = [], ...block } = await loadBlock(refs, following, uses);
-    const entries = refs.flatMap((ref, row): Entry[] =>
-      uses?.[row] === 'make' && !block.present[row] ? [[copyRef(ref), 'bad']] : [],
-    );
-    for (const [row, copy] of copies) entries.push([copyRef(refs[row] as SampleRef), copy]);
-    store.write(level, entries);
-    if (entries.length > 0) await store.throttle();
-    return block;
+export function cachedCopies({ key, rowBytes }: Pick<SampleCopies, 'key' | 'rowBytes'>, options: CopyOptions): Copies {
+  const level: Level = { key: inputKey(key), name: 'copies', rowBytes, isCopy: true };
+  const rows = cachedInput({ ...options, level });
+  const discover = async (refs: readonly SampleRef[]): Promise<void> => {
+    for (const tier of options.store.tiers) await options.wait(verifyWriters(tier, level, refs, options));
   };
-
-  const fromCopies: LoadBlock = async (refs, following = []) => {
-    const stored = refs.filter((ref) => !needsFile(ref));
-    const rows = await store.read(level, stored.map(copyRef));
-    const uses = refs.map((ref): CopyUse => {
-      const row = rows[stored.indexOf(ref)];
-      if (row instanceof Uint8Array) return row;
-      return usesCopy(ref) ? 'make' : undefined;
-    });
-    const hits = uses.filter((use) => use instanceof Uint8Array).length;
-    counts.inputHits += hits;
-    counts.decoded += refs.length - hits;
-    return loadAndStore(refs, following.filter(needsFile), uses);
-  };
-
-  const countingMisses: LoadBlock = (refs, following) => {
-    counts.misses += refs.filter((ref) => usesCopy(ref) && isAbsent(ref)).length;
-    return fromCopies(refs, following);
-  };
-
+  const loading = { level: null, inputLevel: level, routes: [], boundaryFloats: 0, sampleRows: { ...rows, rowBytes } };
+  const filling = { ...options, ...loading, positionOf: undefined };
+  const filler = cacheFiller(level, new ReadAhead(filling), filling, discover);
   return {
     level,
-    needsFile,
-    fillBlock: fromCopies,
-    loadBlock: countingMisses,
-    loadRows: async (refs, following) => rowsOfBlock(await countingMisses(refs, following), rowBytes),
-    releaseRow,
-    loadOriginals: (refs, following) =>
-      loadAndStore(
-        refs,
-        following,
-        refs.map((ref) => (isWanted(ref) ? 'alsoMake' : undefined)),
-      ),
+    discover,
+    loadRows: (refs, following) => rows.loadRows(refs.map(copyRef), following),
+    needsFile: (ref) => rows.needsFile(copyRef(ref)),
+    fill: (refs, purpose) => filler.fill(copyRefs(refs), purpose),
+    beginSharing: (refs) => filler.beginSharing(copyRefs(refs)),
+    countUnshared: (refs) => filler.countUnshared(copyRefs(refs)),
+    share: (refs, upcoming) => filler.share(copyRefs(refs), copyRefs(upcoming)),
   };
 }
 
-/** The distinct rows of the level that `refs` are read from. */
-export function copyRefs(refs: readonly SampleRef[]): SampleRef[] {
-  const rows = refs.filter(hasCopy).map(copyRef);
-  return [...new Map(rows.map((ref) => [refKey(ref), ref])).values()];
-}
+/** A writer's copies are used unless one differs from this process's, so they outlive originals that were archived. */
+async function verifyWriters(tier: PackTier, level: Level, refs: readonly SampleRef[], options: CopyOptions) {
+  const keyOf = (ref: SampleRef): string => options.store.keyOf(ref);
+  const [index, comparedMax] = [tier.indexOf(level), Math.min(options.comparedCopies, options.blockSize)];
+  await tier.scan(level);
+  for (const check of index.unverified) {
+    const compared = refs.filter((ref) => index.find(keyOf(ref), check)).slice(0, comparedMax);
+    if (compared.length < Math.min(1, comparedMax)) continue;
+    const [stored, made] = await Promise.all([tier.read(level, compared.map(keyOf), check), remade(compared)]);
+    const differs = made.some((copy, i) => copy !== 'bad' && stored[i] && Buffer.compare(copy, stored[i]) !== 0);
+    index.settle(check, !differs);
+    if (differs)
+      tier.reportProblem(level, "another process's compact copies differ from this trainer's, and are made again");
+  }
 
-function copyRef({ set, index }: SampleRef): SampleRef {
-  return { set, index, view: plainView };
-}
-
-function hasCopy({ set }: SampleRef): boolean {
-  return set === 'train' || set === 'validation';
-}
-
-/** The test set and test-time views are read from the originals, as in inference. */
-function usesCopy(ref: SampleRef): boolean {
-  return hasCopy(ref) && !ref.framing;
+  async function remade(compared: readonly SampleRef[]) {
+    if (compared.length === 0) return [];
+    return options.loadBlock(compared.map((ref) => ({ ...ref, isOptional: true }))).then(
+      (block) => rowsOfBlock(block, level.rowBytes),
+      (thrown: unknown) => (toThawError(thrown).code === 'SourceNotFound' ? [] : Promise.reject(thrown)),
+    );
+  }
 }

@@ -30,7 +30,7 @@ export interface FeatureSourceOptions extends BlockLayout {
   readonly level: Level | null;
   /** Floats per sample at the cache boundary. */
   readonly boundaryFloats: number;
-  /** Routes in order of preference; the last one starts from the samples. */
+  /** Routes in order of preference; the last one starts from the samples. `sampleRows` need none. */
   readonly routes: readonly Route[];
   /** The level in which `loadBlock` caches decoded samples; null if no stage would read it. */
   readonly inputLevel: Level | null;

@@ -15,24 +15,16 @@ export interface InputBlock {
   /** The samples' rows, [blockSize, rowBytes]. */
   readonly input: Uint8Array;
   readonly present: readonly boolean[];
-  /** The compact copies that were made, by row. */
-  readonly copies?: ReadonlyMap<number, Uint8Array> | undefined;
 }
 
 /**
- * How a row uses its sample's compact copy. Bytes are the copy that the row is read from. `make` makes the copy first,
- * and `alsoMake` makes it while the row is read from the original. Undefined only reads the original.
- */
-export type CopyUse = Uint8Array | 'make' | 'alsoMake' | undefined;
-
-/**
  * Reads a block of samples. `following` lists the upcoming samples in order, so remote files can be prefetched. Calls may
- * overlap. The caller owns the block's buffer.
+ * overlap. The caller owns the block's buffer. A row that has an entry in `copies` is read from that compact copy.
  */
 export type LoadBlock = (
   refs: readonly SampleRef[],
   following?: readonly SampleRef[],
-  copyUses?: readonly CopyUse[],
+  copies?: readonly (Row | undefined)[],
 ) => Promise<InputBlock>;
 
 /** Maximum useful length of `following`. */

@@ -18,6 +18,8 @@ export interface SampleRef {
   readonly window?: SampleWindow;
   /** The test-time view; absent for the center crop. */
   readonly framing?: Framing;
+  /** Set if the job can do without this read, so that a failure does not make the sample bad. */
+  readonly isOptional?: true;
 }
 
 export interface SampleWindow {
@@ -41,7 +43,6 @@ export function framedRef(ref: SampleRef, framing: Framing | undefined): SampleR
 export interface Level extends PackLevel {
   /** Set if features are stored as float16. Such a level is never used to compute other levels. */
   readonly isHalf?: true;
-  /** Set for compact copies. No engine computes them, so the rows of any writer are usable without verification. */
   readonly isCopy?: true;
 }
 
@@ -60,5 +61,27 @@ export interface Demand {
 
 /** Whether the job's augmentations, if it has any, apply to a ref. */
 export function takesAugmentation({ set, view }: Pick<SampleRef, 'set' | 'view'>): boolean {
-  return set === 'train' && view !== plainView;
+  return set === 'train' && view !== plainView && view !== copyView;
+}
+
+/** The `view` of a ref whose row is the sample's compact copy. */
+const copyView = -2;
+
+export function copyRef({ set, index }: SampleRef): SampleRef {
+  return { set, index, view: copyView };
+}
+
+export function isCopyRef({ view }: SampleRef): boolean {
+  return view === copyView;
+}
+
+/** The distinct copies that `refs` are read from. */
+export function copyRefs(refs: readonly SampleRef[]): SampleRef[] {
+  const copies = refs.filter(usesCopy).map(copyRef);
+  return [...new Map(copies.map((ref) => [refKey(ref), ref])).values()];
+}
+
+/** The test set and test-time views are read from the originals, as in inference. */
+export function usesCopy({ set, framing }: SampleRef): boolean {
+  return (set === 'train' || set === 'validation') && !framing;
 }

@@ -19,11 +19,11 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
 import type { FeatureCounts } from './feature-counts.ts';
 import { FeatureStore, type StoreTiers } from './feature-store.ts';
-import { sampleKeys } from './sample-key.ts';
+import { type SampleKeyInputs, sampleKeys } from './sample-key.ts';
 import { memoryRows } from './tiers/memory-rows.ts';
 import { PackTier } from './tiers/pack-tier.ts';
 
-export interface StoreOptions {
+export interface StoreOptions extends Pick<SampleKeyInputs, 'copyKey'> {
   readonly context: Pick<JobContext, 'job' | 'manifest' | 'sharedFolder'>;
   /** Memory budget in bytes, unless the job sets one. */
   readonly memoryBytes: number;
@@ -50,7 +50,7 @@ export function openFeatureStore(options: StoreOptions): FeatureStore {
   return new FeatureStore({
     ...persistentTiers(options),
     memory: memoryRows(memoryBytes ?? options.memoryBytes),
-    keyOf: sampleKeys({ manifest, data: job.data, seed: job.train.seed }),
+    keyOf: sampleKeys({ manifest, data: job.data, seed: job.train.seed, copyKey: options.copyKey }),
     duplicateBytesMax: job.trainers.gpus > 0 && memoryBytes === undefined ? gpuDuplicateBytesMax : undefined,
   });
 }

@@ -45,9 +45,9 @@ export function prefixKey(
   });
 }
 
-/** The key of decoded samples, before they enter a model. `reader` is the sample reader's key. */
-export function inputKey(reader: string, { cpuFeatures }: Pick<EngineClass, 'cpuFeatures'>): string {
-  return hexDigest({ numericsVersion, reader, cpuFeatures });
+/** The key of samples before they enter a model. Compact copies are the same on every CPU, and have no `engine`. */
+export function inputKey(reader: string, engine?: Pick<EngineClass, 'cpuFeatures'>): string {
+  return hexDigest({ numericsVersion, reader, ...(engine && { cpuFeatures: engine.cpuFeatures }) });
 }
 
 /** Digests of weights by name. */

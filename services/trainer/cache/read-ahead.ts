@@ -168,8 +168,8 @@ export class ReadAhead {
         const started = performance.now();
         const loaded = await this.#receive(load, due.length, runner);
         corrupt.push(...loaded.corrupt);
-        if ('rows' in loaded) for (const [key, found] of loaded.rows) this.#arrived.set(key, found);
-        else if (!runner) board.tick(load.refs.length);
+        if (!runner) board.tick(load.refs.length);
+        else if ('rows' in loaded) for (const [key, found] of loaded.rows) this.#arrived.set(key, found);
         else if (loaded.refs.length > 0) runner.run(loaded.route, loaded);
         if (load === due.at(-1)) runner?.flush();
         const [costs, seconds] = [level && costsOf(counts.costs, level), (performance.now() - started) / 1000];
@@ -177,7 +177,7 @@ export class ReadAhead {
           addTiming(costs[load.route.from ? 'fromCached' : 'fromInput'], seconds, load.refs.length);
         else if (costs) costs.readSeconds += seconds;
         await wait(store.throttle());
-        if (load.route) await checkCanceled();
+        if (load.route || !runner) await checkCanceled();
       }
     } finally {
       runner?.flush();

@@ -35,6 +35,12 @@ const [readBytesMax, readRowsMax] = [4 * 2 ** 20, 128];
 /** Rows in the memory tier get no load. */
 export function planLoads(refs: readonly SampleRef[], purpose: LoadPurpose, options: FeatureSourceOptions): Load[] {
   const { level, inputLevel, sampleRows, routes, store } = options;
+  const blockLoad = (route: Route | null, block: SampleRef[]): Load => {
+    const source = route?.from ?? inputLevel;
+    const decodes = !source || block.some((ref) => store.tierOf(source, ref) === null);
+    return { refs: block, route, decodes, bytes: options.blockSize * (source?.rowBytes ?? 0) };
+  };
+  if (sampleRows) return packBlocks(refs, options).map((block) => blockLoad(null, block));
   const stored: SampleRef[] = [];
   const byRoute = new Map<Route, SampleRef[]>(routes.map((route) => [route, []]));
   for (const ref of refs) {
@@ -48,15 +54,6 @@ export function planLoads(refs: readonly SampleRef[], purpose: LoadPurpose, opti
     invariant(route !== undefined, 'the last route to the features starts from the samples');
     byRoute.get(route)?.push(ref);
   }
-  const blockLoad = (route: Route, block: SampleRef[]): Load => {
-    const source = route.from ?? inputLevel;
-    return {
-      refs: block,
-      route: sampleRows && purpose === 'reading' ? null : route,
-      decodes: !source || block.some((ref) => store.tierOf(source, ref) === null),
-      bytes: options.blockSize * (source?.rowBytes ?? 0),
-    };
-  };
   return [
     ...(level ? planReads(level, stored) : []),
     ...[...byRoute].flatMap(([route, group]) => packBlocks(group, options).map((block) => blockLoad(route, block))),

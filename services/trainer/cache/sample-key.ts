@@ -5,7 +5,7 @@ import { canonicalJson } from '@thaw/common/data/digest.ts';
 import { columnsOf, type DataManifest, identityOf, type TimeRange, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
-import { refKey, type SampleRef, takesAugmentation } from './level.ts';
+import { isCopyRef, refKey, type SampleRef, takesAugmentation, usesCopy } from './level.ts';
 
 /** Returns a sample's key (32 hex digits), or null if the manifest does not identify the sample's content. */
 export type SampleKeyOf = (ref: SampleRef) => string | null;
@@ -14,10 +14,15 @@ export interface SampleKeyInputs {
   readonly manifest: Pick<DataManifest, 'sets'>;
   readonly data: Pick<ResolvedJob['data'], 'augment'>;
   readonly seed: number;
+  /** The key of the copies' format, if features are computed from compact copies. */
+  readonly copyKey?: string | undefined;
 }
 
 /** Creates the key function for a job. Without augmentation, a key is independent of the split and the seed. */
-export function sampleKeys({ manifest, data: { augment }, seed }: SampleKeyInputs, identify = identityOf): SampleKeyOf {
+export function sampleKeys(
+  { manifest, data: { augment }, seed, copyKey }: SampleKeyInputs,
+  identify = identityOf,
+): SampleKeyOf {
   const keyCache = new Map<string, string>();
   return (ref) => {
     const name = refKey(ref);
@@ -31,7 +36,8 @@ export function sampleKeys({ manifest, data: { augment }, seed }: SampleKeyInput
     // `framing` is the temporal offset and crop position of a test-time view. The property name is part of the key.
     const { framing } = ref;
     const augmentation = isAugmented ? { augment, seed, view: ref.view, id: columns.ids.at(ref.index) } : null;
-    const key = keyOf([content, augmentation, ...(timeRange ? [timeRange] : []), ...(framing ? [{ framing }] : [])]);
+    const copy = copyKey && usesCopy(ref) && !isCopyRef(ref) && { copyKey };
+    const key = keyOf([content, augmentation, ...[timeRange, framing && { framing }, copy].filter(Boolean)]);
     keyCache.set(name, key);
     return key;
   };

@@ -1,4 +1,4 @@
-// Reads the views of one sample: from its file, or from its compact copy, which is made on request.
+// Reads the views of one sample: from its file, or from its compact copy. The copy itself is read like a view.
 
 import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { viewStream } from '@thaw/common/data/epoch-order.ts';
@@ -9,8 +9,7 @@ import { readRetries } from '@thaw/common/errors/read-retries.ts';
 import { retry } from '@thaw/common/errors/retry.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Content, RowReader, Sample, SampleCopies } from '@thaw/tasks/modalities/modality.ts';
-import type { CopyUse } from '../cache/input-level.ts';
-import { type SampleRef, takesAugmentation } from '../cache/level.ts';
+import { isCopyRef, type SampleRef, takesAugmentation } from '../cache/level.ts';
 import type { SampleReader } from './sample-reader.ts';
 import type { ViewOutcome } from './view-buffer.ts';
 
@@ -29,20 +28,14 @@ export interface WantedViews {
   readonly views: readonly SampleRef[];
   /** The path of the sample's download, if it has one. */
   readonly downloaded: string | null;
-  readonly copyUse: CopyUse;
-}
-
-export interface LoadedViews {
-  readonly outcomes: readonly ViewOutcome[];
-  /** The copy, if one was requested. */
-  readonly made?: ViewOutcome | undefined;
+  readonly copy: Uint8Array | undefined;
 }
 
 /** All reads of the file start in the same turn of the event loop, so the decoder can merge them. */
 export async function loadViews(
   options: ViewOptions,
-  { views, downloaded, copyUse }: WantedViews,
-): Promise<LoadedViews> {
+  { views, downloaded, copy }: WantedViews,
+): Promise<ViewOutcome[]> {
   const { manifest, root, reader, seed } = options;
   const ref = views[0] as SampleRef;
   const id = columnsOf(manifest, ref.set).ids.at(ref.index) as string;
@@ -58,23 +51,12 @@ export async function loadViews(
       if (downloaded !== null) await sampleStamp({ file: downloaded, bytes: undefined, content: undefined });
       return requireBadSample(thrown);
     });
-  const readAll = <Source>(
-    source: Source | BadSample,
-    read: (source: Source, view: SampleRef) => Promise<Uint8Array>,
-  ) => Promise.all(views.map((view) => (source instanceof BadSample ? source : attempt(() => read(source, view)))));
-  const fromCopy = (copy: Uint8Array, view: SampleRef) => copiesOf(reader).read(copy, streamOf(view));
-  const fromFile = (sample: Sample, view: SampleRef) =>
-    reader.read({ ...sample, framing: view.framing }, streamOf(view));
-
-  if (copyUse instanceof Uint8Array) return { outcomes: await readAll(copyUse, fromCopy) };
+  if (copy) return Promise.all(views.map((view) => attempt(() => copiesOf(reader).read(copy, streamOf(view)))));
   const sample = await openSample(options, ref, downloaded).catch(requireBadSample);
-  if (!copyUse) return { outcomes: await readAll(sample, fromFile) };
-  const make = sample instanceof BadSample ? sample : await attempt(() => copiesOf(reader).prepare(sample));
-  const [made, originals] = await Promise.all([
-    make instanceof BadSample ? make : attempt(make),
-    copyUse === 'alsoMake' ? readAll(sample, fromFile) : null,
-  ]);
-  return { outcomes: originals ?? (await readAll(made, fromCopy)), made };
+  if (sample instanceof BadSample) return views.map(() => sample);
+  const read = (view: SampleRef) =>
+    isCopyRef(view) ? copiesOf(reader).make(sample) : reader.read({ ...sample, framing: view.framing }, streamOf(view));
+  return Promise.all(views.map((view) => attempt(() => read(view))));
 }
 
 function copiesOf({ copies }: RowReader): SampleCopies {

@@ -10,7 +10,7 @@ import { programFile } from '@thaw/common/system/program-file.ts';
 import { startThread } from '@thaw/common/system/start-thread.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { type LoaderLayout, loaderLayout } from '@thaw/tasks/modalities/loader-layout.ts';
-import type { ResolvedSamples } from '@thaw/tasks/modalities/modality.ts';
+import type { ResolvedSamples, RowReader } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { InputBlock } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
@@ -21,6 +21,7 @@ import {
   type RowSourceOptions,
   readingFiles,
   reportingOnce,
+  rowBytesOf,
   type UnreadableSample,
 } from './row-source.ts';
 import { siblingsOf } from './view-buffer.ts';
@@ -40,9 +41,9 @@ export interface LoaderOptions
 
 export interface LoaderPoolOptions
   extends Omit<LoaderOptions, 'manifest'>,
-    Pick<RowSourceOptions, 'manifest' | 'requestDownloads' | 'onBad'> {
+    Pick<RowSourceOptions, 'manifest' | 'requestDownloads' | 'onBad'>,
+    Pick<RowReader, 'rowBytes' | 'copies'> {
   readonly threads: number;
-  readonly rowBytes: number;
 }
 
 type LoadReply = InputBlock | { readonly code: string; readonly message: string };
@@ -64,7 +65,8 @@ export function gpuLoader(
 
 export function loaderPool({
   threads,
-  rowBytes,
+  rowBytes: viewBytes,
+  copies: format,
   requestDownloads,
   manifest,
   onBad,
@@ -79,26 +81,24 @@ export function loaderPool({
   };
   const loaders = Array.from({ length: threads }, () => loaderThread(loaderOptions, report));
   return {
-    async loadBlock(refs, following = [], copyUses = []) {
+    async loadBlock(refs, following = [], copies = []) {
+      const rowBytes = rowBytesOf(refs, { rowBytes: viewBytes, ...(format && { copies: format }) });
       const shares = loaders.flatMap((load, thread) => {
         const positions = refs.flatMap((ref, position) => (threadOf(ref, threads) === thread ? [position] : []));
         const own = positions.map((at) => refs[at] as SampleRef);
-        return own.length > 0 ? [{ load, positions, own, uses: positions.map((at) => copyUses[at]) }] : [];
+        return own.length > 0 ? [{ load, positions, own, uses: positions.map((at) => copies[at]) }] : [];
       });
       const files = shares.map(({ own, uses }) => readingFiles(own, uses));
       const ports = [following, ...files].some(({ length }) => length > 0) ? requestDownloads?.(files, following) : [];
-      const copies = new Map<number, Uint8Array>();
       const parts = await Promise.all(
         shares.map(async ({ load, positions, own, uses }, i) => {
           const siblings = siblingsOf(own, following);
-          const part = await load({ refs: own, copyUses: uses, rows: own.length, siblings, port: ports?.[i] });
-          for (const [row, copy] of part.copies ?? []) copies.set(positions[row] as number, copy);
+          const part = await load({ refs: own, copies: uses, rows: own.length, siblings, port: ports?.[i] });
           return { ...part, positions };
         }),
       );
-      const made = copies.size > 0 && { copies };
       const whole = parts.find(({ positions }) => positions.length === blockSize);
-      if (whole) return { input: whole.input, present: whole.present, ...made };
+      if (whole) return { input: whole.input, present: whole.present };
       const [input, present] = [new Uint8Array(blockSize * rowBytes), refs.map(() => false)];
       for (const part of parts) {
         for (const [row, position] of part.positions.entries()) {
@@ -107,7 +107,7 @@ export function loaderPool({
         }
         freeBytes(part.input as Uint8Array<ArrayBuffer>);
       }
-      return { input, present, ...made };
+      return { input, present };
     },
   };
 }

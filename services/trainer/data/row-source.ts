@@ -10,11 +10,11 @@ import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { RowReader } from '@thaw/tasks/modalities/modality.ts';
 import { readConcurrency } from '@thaw/tasks/modalities/read-concurrency.ts';
-import type { CopyUse, InputBlock, LoadBlock } from '../cache/input-level.ts';
-import type { SampleRef } from '../cache/level.ts';
+import type { InputBlock, LoadBlock } from '../cache/input-level.ts';
+import { isCopyRef, type Row, type SampleRef } from '../cache/level.ts';
 import { detectChanges } from './detect-changes.ts';
 import { type RequestDownloads, type SampleLease, withLeases } from './lease-channel.ts';
-import { bytesListed, type LoadedViews, loadViews, type ViewOptions } from './load-views.ts';
+import { bytesListed, loadViews, type ViewOptions } from './load-views.ts';
 import { localSamples, type SampleReader } from './sample-reader.ts';
 import { semaphore } from './semaphore.ts';
 import { type ReservedView, siblingsOf, type ViewOutcome, viewBuffer } from './view-buffer.ts';
@@ -45,7 +45,7 @@ export interface RowSource {
 /** A block, or a part of one. */
 export interface RowRequest {
   readonly refs: readonly SampleRef[];
-  readonly copyUses?: readonly CopyUse[];
+  readonly copies?: readonly (Row | undefined)[];
   /** Number of rows to return; those beyond `refs` are zero. */
   readonly rows: number;
   /** Views of the same samples in later blocks. A reader that opens files decodes them now, in the same run. */
@@ -60,19 +60,18 @@ export function createRowSource(
 ): RowSource & { load(request: RowRequest): Promise<InputBlock> } {
   const options = { ...given, samples: given.samples ?? detectChanges(localSamples(given), given) };
   const { reader, blockSize, manifest, requestDownloads } = options;
-  const { rowBytes } = reader;
   const reportOnce = reportingOnce(options.onBad);
   /** Limits the reads of all pending blocks together. A block with large samples takes more slots for each. */
   const slots = readConcurrency(reader, []);
   const withSlots = semaphore(slots);
-  const buffer = viewBuffer(rowBytes);
+  const buffer = viewBuffer(reader.rowBytes);
 
   const decode = async (request: RowRequest, leases: readonly (SampleLease | undefined)[]): Promise<InputBlock> => {
-    const { refs, siblings = [], copyUses = [] } = request;
+    const { refs, siblings = [], copies = [] } = request;
+    const rowBytes = rowBytesOf(refs, reader);
     const input = new Uint8Array(request.rows * rowBytes);
     const reasons = new Map<number, Error>();
-    const copies = new Map<number, Uint8Array>();
-    const sizes = readingFiles(refs, copyUses).map((ref) => bytesListed(manifest, ref));
+    const sizes = readingFiles(refs, copies).map((ref) => bytesListed(manifest, ref));
     const slotsPerSample = Math.ceil(slots / readConcurrency(reader, sizes));
     const reserved: ReservedView[] = [];
     let hasFailed = false;
@@ -83,9 +82,10 @@ export function createRowSource(
     /** Loads rows that are views of one sample. */
     const loadRows = async (rows: readonly number[]): Promise<void> => {
       const views = rows.map((row) => refs[row] as SampleRef);
-      const copyUse = copyUses[rows[0] as number];
+      const copy = copies[rows[0] as number];
+      if (copy === 'bad') return;
       // The buffer holds only views of originals.
-      const taken = !copyUse || copyUse === 'alsoMake' ? views.map(buffer.take) : [];
+      const taken = !copy && !views.some(isCopyRef) ? views.map(buffer.take) : [];
       const later = reader.opensFiles && taken.includes(undefined) ? buffer.reserve(siblingsOf(views, siblings)) : [];
       reserved.push(...later);
       try {
@@ -96,10 +96,9 @@ export function createRowSource(
         const unread = rows.filter((_, i) => !buffered[i]);
         if (unread.length === 0) return;
         const wanted = [...unread.map((row) => refs[row] as SampleRef), ...later.map(({ ref }) => ref)];
-        const { outcomes, made } = await withSlots<LoadedViews>(slotsPerSample, async () =>
-          hasFailed ? { outcomes: [] } : loadViews(options, { views: wanted, downloaded, copyUse }),
+        const outcomes = await withSlots(slotsPerSample, async () =>
+          hasFailed ? [] : loadViews(options, { views: wanted, downloaded, copy }),
         );
-        if (made instanceof Uint8Array) copies.set(rows[0] as number, made);
         for (const [i, row] of unread.entries()) store(row, outcomes[i]);
         for (const [i, { settle }] of later.entries()) settle(outcomes[unread.length + i]);
       } catch (thrown) {
@@ -117,38 +116,46 @@ export function createRowSource(
       for (const { settle } of reserved) settle(undefined);
     });
     reportOnce(unreadableSamples(options, refs, reasons));
-    return { input, present: refs.map((_, row) => !reasons.has(row)), ...(copies.size > 0 && { copies }) };
+    return { input, present: refs.map((_, row) => !reasons.has(row) && copies[row] !== 'bad') };
   };
 
   const load = (request: RowRequest): Promise<InputBlock> => {
     if (!request.port) return decode(request, []);
-    const rows = readingFiles([...request.refs.keys()], request.copyUses);
+    const rows = readingFiles([...request.refs.keys()], request.copies);
     const byRow = (leases: readonly SampleLease[]) => request.refs.map((_, row) => leases[rows.indexOf(row)]);
     return withLeases(request.port, rows.length, (leases) => decode(request, byRow(leases)));
   };
   return {
     load,
-    loadBlock: (refs, following = [], copyUses = []) =>
+    loadBlock: (refs, following = [], copies = []) =>
       load({
         refs,
-        copyUses,
+        copies,
         rows: blockSize,
         siblings: siblingsOf(refs, following),
-        port: requestDownloads?.([readingFiles(refs, copyUses)], following)[0],
+        port: requestDownloads?.([readingFiles(refs, copies)], following)[0],
       }),
   };
 }
 
 /** The rows that need their sample's file. */
-export function readingFiles<T>(rows: readonly T[], copyUses: readonly CopyUse[] = []): T[] {
-  return rows.filter((_, row) => !(copyUses[row] instanceof Uint8Array));
+export function readingFiles<T>(rows: readonly T[], copies: RowRequest['copies'] = []): T[] {
+  return rows.filter((_, row) => !copies[row]);
+}
+
+/** A block has either views or compact copies. */
+export function rowBytesOf(
+  refs: readonly SampleRef[],
+  { rowBytes, copies }: Pick<RowReader, 'rowBytes' | 'copies'>,
+): number {
+  return copies && refs.some(isCopyRef) ? copies.rowBytes : rowBytes;
 }
 
 /** Groups the rows that are read together: the views of a video, which share a decoder run. */
-function rowGroups({ refs, copyUses = [] }: RowRequest, { opensFiles }: RowReader): number[][] {
+function rowGroups({ refs, copies = [] }: RowRequest, { opensFiles }: RowReader): number[][] {
   const keyOf = (row: number): string | number => {
-    const [{ set, index, window }, use] = [refs[row] as SampleRef, copyUses[row]];
-    return opensFiles && !window && !(use instanceof Uint8Array) ? `${set}/${index}/${use}` : row;
+    const { set, index, window } = refs[row] as SampleRef;
+    return opensFiles && !window && !copies[row] ? `${set}/${index}` : row;
   };
   return [...groupBy([...refs.keys()], keyOf).values()];
 }
@@ -159,7 +166,8 @@ function unreadableSamples(
   reasons: ReadonlyMap<number, Error>,
 ): UnreadableSample[] {
   const bad = new Map<string, UnreadableSample>();
-  for (const [row, { set, index, window }] of refs.entries()) {
+  for (const [row, { set, index, window, isOptional }] of refs.entries()) {
+    if (isOptional) continue;
     const [error, { ids, videos }] = [reasons.get(row), columnsOf(manifest, set)];
     const id = ids.at(index) as string;
     if (isUnavailable(error)) bad.set(`${set}/${id}`, { set, id, reason: error.message, index });

@@ -8,7 +8,7 @@ import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
-import { hasRemoteData } from '@thaw/job/remote-data.ts';
+import { extractsFromCopies, hasRemoteData } from '@thaw/job/remote-data.ts';
 import { jobSettingsDigest } from '@thaw/job/settings-digests.ts';
 import { hasFixedPositions } from '../cache/block-positions.ts';
 import { noFeatureCounts } from '../cache/feature-counts.ts';
@@ -179,7 +179,8 @@ function openFeatures(
   const served = hasCoordinatorCache && context.sharedFolder === undefined ? undefined : link.features;
   const counts = noFeatureCounts();
   const onProblem = (message: string): void => link.send({ cacheProblem: { message } });
-  const store = openFeatureStore({ ...options, memoryBytes: featureBytes, counts, served, onProblem });
+  const copyKey = extractsFromCopies(context.job) ? loaded.reader.copies?.key : undefined;
+  const store = openFeatureStore({ ...options, memoryBytes: featureBytes, copyKey, counts, served, onProblem });
   const [{ engineClass }, { board, interruptible: wait }] = [loaded.engine, link];
   const presign = loaded.reader.opensFiles && hasRemoteData(context.job) ? link.presign : undefined;
   const samples = { isSkipped, isUnchecked, presign };

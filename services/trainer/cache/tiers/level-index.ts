@@ -12,7 +12,7 @@ export interface RowLocation {
 type Locations = Map<string, number>;
 
 export class LevelIndex {
-  readonly #origin: PackOrigin | null;
+  readonly #origin: PackOrigin;
   readonly #names: string[] = [];
   /** The packs that have been indexed and have not disappeared. */
   readonly #present = new Set<string>();
@@ -21,10 +21,10 @@ export class LevelIndex {
   readonly #unverified = new Map<string, Locations>();
   readonly #verdicts = new Map<string, boolean>();
 
-  /** `origin` is that of this process, or null to trust every writer. */
-  constructor(origin: PackOrigin | null) {
+  /** `origin` is that of this process. */
+  constructor(origin: PackOrigin) {
     this.#origin = origin;
-    if (origin) this.#verdicts.set(origin.check, true);
+    this.#verdicts.set(origin.check, true);
   }
 
   get packs(): ReadonlySet<string> {
@@ -41,7 +41,7 @@ export class LevelIndex {
     this.#present.add(name);
     if (!index) return;
     const { check, machine } = index.origin;
-    const isUsable = !this.#origin || machine === this.#origin.machine || this.#verdicts.get(check);
+    const isUsable = machine === this.#origin.machine || this.#verdicts.get(check);
     if (isUsable === false) return;
     const locations = isUsable ? this.#usable : (this.#unverified.get(check) ?? new Map());
     if (!isUsable) this.#unverified.set(check, locations);

@@ -247,19 +247,19 @@ export class PackTier<Store extends PackStore = PackStore> {
     }
     for (const sample of rows.keys()) opened.admitted.add(sample);
     this.isRefusing = true;
-    this.#reportProblem(level, `features could not be cached: ${refusal}`);
+    this.reportProblem(level, `features could not be cached: ${refusal}`);
   }
 
   /** Returns null if the read has failed. */
   async #reading<T extends object>(level: Level, read: () => Promise<T>): Promise<T | null> {
     const found = await orStorageProblem(read, this.#isUnreadable ? [] : undefined);
     if (typeof found === 'string' && !this.#isUnreadable)
-      this.#reportProblem(level, `cached features could not be read: ${found}`);
+      this.reportProblem(level, `cached features could not be read: ${found}`);
     this.#isUnreadable = typeof found === 'string';
     return typeof found === 'string' ? null : found;
   }
 
-  #reportProblem({ name }: Level, problem: string): void {
+  reportProblem({ name }: Level, problem: string): void {
     const message = `${problem}; the job continues`;
     this.#options.log.warn({ level: name }, message);
     this.#options.onProblem?.(message);
@@ -277,7 +277,7 @@ export class PackTier<Store extends PackStore = PackStore> {
   #open(level: Level): OpenLevel {
     const known = this.#levels.get(level.key);
     if (known) return known;
-    const index = new LevelIndex(level.isCopy ? null : this.#options.origin);
+    const index = new LevelIndex(this.#options.origin);
     const opened: OpenLevel = {
       level,
       index,

@@ -4,7 +4,7 @@ import { chunkCount } from '@thaw/common/features/chunk-count.ts';
 import { keyedStream, permutation } from '@thaw/common/random/stream.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
 import { packBlocks } from '../../cache/block-positions.ts';
-import { chunkLayout } from './job-extractor.ts';
+import { chunkLayout } from './chunk-layout.ts';
 
 test('feature extraction puts all samples from one file into the same work unit', () => {
   fc.assert(

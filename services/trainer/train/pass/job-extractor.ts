@@ -1,37 +1,25 @@
 // The extraction pass of a real job: its samples, their chunks, and the stage's feature source that computes them.
 
-import { groupBy } from '@thaw/common/data/group-by.ts';
-import { hashOrder } from '@thaw/common/data/hash-order.ts';
-import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
-import { sumOf } from '@thaw/common/data/sum.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { hasPretrainedPrefix, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
-import { defersTestSet, hasRemoteData } from '@thaw/job/remote-data.ts';
+import { defersTestSet } from '@thaw/job/remote-data.ts';
 import { fitsOnValidation } from '@thaw/job/total-test-views.ts';
-import {
-  type BlockLayout,
-  hasFixedPositions,
-  openBlocksMax,
-  packBlocks,
-  samplePositions,
-} from '../../cache/block-positions.ts';
+import { hasFixedPositions, openBlocksMax, samplePositions } from '../../cache/block-positions.ts';
 import type { CacheFiller } from '../../cache/cache-filler.ts';
 import type { FeatureStore } from '../../cache/feature-store.ts';
-import type { SampleRef } from '../../cache/level.ts';
+import { copyRef, copyRefs, refKey, type SampleRef } from '../../cache/level.ts';
 import { lengthsIn } from '../../data/text-lengths.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import type { LoadedModel } from '../stage/load-job-model.ts';
 import { cachedRows, type FillWork, viewRefs } from '../step/epoch-data.ts';
 import { inViews } from '../step/evaluation.ts';
+import { runChunks } from './chunk-layout.ts';
 import type { ChunkExtractor } from './extract-chunks.ts';
 
 export interface ExtractorWork extends FillWork, Pick<LoadedModel, 'engine' | 'blocksAhead'> {
   readonly store: FeatureStore;
   readonly runToken: string;
 }
-
-/** A local file is divided among chunks if it has more than this fraction of all samples. */
-const localFileShareMax = 1 / 32;
 
 /** This share of a deferred test set exceeds the default limit on bad samples, so an unreadable set fails the job early. */
 const checkedTestStride = 12;
@@ -42,14 +30,6 @@ interface PassSamples {
   readonly features: CacheFiller;
 }
 
-interface ChunkOptions<Sample> extends BlockLayout<Sample> {
-  readonly chunks: number;
-  /** Samples of one file stay in one chunk, so that the file is downloaded once for all its clips and views. */
-  readonly fileOf: (sample: Sample) => string;
-  /** A file with more samples than this is divided among chunks nevertheless. */
-  readonly fileSamplesMax: number;
-}
-
 export async function jobExtractor(
   work: ExtractorWork,
   { chunks, refs, features }: PassSamples,
@@ -58,21 +38,17 @@ export async function jobExtractor(
   const { job, graph, manifest } = context;
   const blockSize = blockSizeOf(graph);
   const isPositioned = hasFixedPositions(work.engine.engineClass);
-  const layout = chunkLayout(refs, {
+  const ordered = runChunks(refs, {
+    job,
+    manifest,
+    runToken,
     chunks,
     blockSize,
     positionOf: isPositioned
       ? samplePositions({ manifest, data: job.data, seed: job.train.seed }, blockSize)
       : undefined,
-    fileOf: ({ set, index }) => fileNameOf(columnsOf(manifest, set), index),
-    fileSamplesMax: hasRemoteData(job) ? refs.length : localFileShareMax * refs.length,
   });
   await features.beginSharing(inStoringOrder(refs));
-  // Each run has its own order, so that concurrent runs on the same data find each other's chunks in the store.
-  const ordered = Array.from(
-    hashOrder(chunks, (chunk) => `${runToken} ${chunk}`),
-    (chunk) => layout[chunk] ?? [],
-  );
   const refsOf = (chunk: number): SampleRef[] => ordered[chunk] ?? [];
   const missingRows = ordered.map((chunk) => features.countUnshared(chunk));
   // Unless the chunks consist of whole blocks, only a long queue of samples fills a GPU's fixed positions.
@@ -114,9 +90,21 @@ export function passRefs(work: FillWork): SampleRef[] {
     ({ set, index }) => set !== 'test' || !isDeferred || index % checkedTestStride === 0,
   );
   const refs = [...viewRefs(work, rows).flat(), ...evaluated];
+  if (job.stages.slice(directive.stage).some(({ readsCopies }) => readsCopies)) {
+    const listed = new Set(copyRefs(refs).map(refKey));
+    return [...refs, ...allCopies(context).filter((ref) => !listed.has(refKey(ref)))];
+  }
   // A block has texts of one length.
   const lengthOf = lengthsIn(context);
   return lengthOf ? refs.sort((a, b) => lengthOf(a) - lengthOf(b)) : refs;
+}
+
+/** The compact copies of a job, in the order of the shards. */
+export function allCopies(context: Pick<JobContext, 'manifest' | 'shards'>): SampleRef[] {
+  const train = context.shards.flatMap((rows) =>
+    Array.from(rows, (index): SampleRef => ({ set: 'train', index, view: 0 })),
+  );
+  return [...train, ...splitRefs(context, 'validation')].map(copyRef);
 }
 
 /** The validation and test samples, in all the views that the job evaluates. */
@@ -132,28 +120,4 @@ export function evaluationRefs(context: Pick<JobContext, 'job' | 'manifest'>): S
 
 function splitRefs({ manifest }: Pick<JobContext, 'manifest'>, set: 'validation' | 'test'): SampleRef[] {
   return Array.from({ length: manifest.sets[set].ids.length }, (_, index) => ({ set, index, view: 0 }));
-}
-
-/**
- * Divides the samples of the extraction pass into chunks of about equal work. All trainers of a job compute the same
- * layout, so the coordinator needs to know only the number of chunks. Keeps the order of `samples` as far as possible.
- * A chunk is empty if a long file before it has taken its share.
- */
-export function chunkLayout<Sample>(samples: readonly Sample[], options: ChunkOptions<Sample>): Sample[][] {
-  const { chunks, fileOf, fileSamplesMax, blockSize } = options;
-  const files = [...groupBy(samples, fileOf).values()];
-  const isByBlock = files.length === samples.length;
-  // Chunks of whole blocks leave few of a GPU's fixed positions unused.
-  const units = isByBlock
-    ? packBlocks(samples, options)
-    : files.flatMap((file) => (file.length > fileSamplesMax ? packBlocks(file, { blockSize }) : [file]));
-  const workOf = (unit: readonly Sample[]): number => (isByBlock ? 1 : unit.length);
-  const totalWork = sumOf(units.map(workOf));
-  const layout = Array.from({ length: chunks }, (): Sample[][] => []);
-  let work = 0;
-  for (const unit of units) {
-    layout[Math.floor((work * chunks) / totalWork)]?.push(unit);
-    work += workOf(unit);
-  }
-  return layout.map((chunk) => chunk.flat());
 }

@@ -50,8 +50,8 @@ export async function openJobLoader(
   const reader = await modality.open({ settings, augment: job.data.augment });
   const { augment } = job.data;
   const reading = { ...samples, manifest, root: dataRoot, seed: job.train.seed, blockSize: blockSizeOf(graph) };
-  const { rowBytes } = reader;
-  const pool = { ...reading, task: job.task, settings, augment, rowBytes, cacheDirectory: lengths?.cacheDirectory };
+  const sizes = { rowBytes: reader.rowBytes, ...(reader.copies && { copies: reader.copies }) };
+  const pool = { ...reading, ...sizes, task: job.task, settings, augment, cacheDirectory: lengths?.cacheDirectory };
   if (job.trainers.gpus > 0) return { reader, ...gpuLoader(pool) };
   // Decoding a video takes several ffmpeg runs, which a blocked compute thread could not start.
   const rows = reader.opensFiles ? loaderPool({ ...pool, threads: 1 }) : createRowSource({ ...reading, reader });

@@ -43,11 +43,10 @@ export function searchFeatures(options: SearchOptions): SearchFeatures {
     const stored = boundaryAt(graph, graph.layers.find(storesFeatures)?.path as string);
     return { cut, model: options.model.onGraph(graph), stored, level: levelOf(graph, stored) };
   });
-  store.retain([...depths.map(({ level }) => level), ...input.levels]);
+  store.retain([...depths.map(({ level }) => level), input.level]);
   const sourceOf = (deepest: Depth, ...shallower: Depth[]): FeatureSource =>
     input.openSource({
       ...options,
-      loadBlock: input.loadBlock,
       level: deepest.level,
       boundaryFloats: deepest.stored.boundaryFloats,
       routes: [routeThrough(deepest, shallower, blockSize)],

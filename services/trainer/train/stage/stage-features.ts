@@ -138,7 +138,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   return {
     openSearch(callbacks) {
       const levelOf = (of: Graph, partition: Partition): Level => (levelsAt(of, [partition])[0] as LevelOf).level;
-      const input = stageInput({ ...options, blockSize }, job.stages);
+      const input = stageInput({ ...options, ...callbacks, blockSize, hasPrefix: true }, job.stages);
       const inputLevel = needsInputAgain(widestCuts(graph, job.stages), 0) ? input.pixels : null;
       return searchFeatures({
         ...options,
@@ -155,8 +155,12 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
       const { graph } = model;
       const cuts = widestCuts(position.graph ?? graph, position.stages);
       const { known, toCome } = relatedBoundaries({ job, graph }, cuts, position.index, program.partition);
-      const input = stageInput({ ...options, blockSize }, position.stages.slice(position.index));
-      const { loadBlock } = input;
+      const hasPrefix = prefixComputes(program.partition);
+      const input = stageInput(
+        { ...options, ...callbacks, blockSize, hasPrefix },
+        position.stages.slice(position.index),
+      );
+      const { loadBlock } = input.views;
       const cachesInput = needsInputAgain(cuts, position.index);
       const levels = levelsAt(graph, known);
       const [previousTaskLevel] =
@@ -172,7 +176,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
         lengthOf &&
         bucketSources(shared, { partition: program.partition, levels, toCome, lengthOf, positionsIn });
       const retained = [...levels, ...(previousTaskLevel ? [previousTaskLevel] : [])].map((one) => one.level);
-      store.retain([...retained, ...(buckets?.levels ?? []), ...input.levels]);
+      store.retain([...retained, ...(buckets?.levels ?? []), input.level]);
       const { device } = model;
       const takesSamples = Boolean(device) && !level && !windows;
       const cached = input.openSource({
@@ -184,9 +188,9 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
         boundaryFloats: program.partition.boundaryFloats,
         routes: opened.routes,
         inputLevel: cachesInput ? input.pixels : null,
-        sampleRows: takesSamples ? { ...input, rowBytes: reader.rowBytes } : undefined,
+        sampleRows: takesSamples ? { ...input.views, rowBytes: reader.rowBytes } : undefined,
       });
-      const needsFile = (ref: SampleRef): boolean => !(level && store.tierOf(level, ref)) && input.needsFile(ref);
+      const needsFile = (ref: SampleRef): boolean => !(level && store.tierOf(level, ref)) && input.views.needsFile(ref);
       const rows = presigningAhead(cached, { manifest: context.manifest, presign: options.presign, needsFile });
       // The previous task's features always start from the samples, because the stage's boundaries belong to another
       // graph.

@@ -1,27 +1,34 @@
-// Chooses how a stage reads its samples: from their files, from cached pixels or from compact copies.
+// The path of a sample into a stage. Each link reads the one before it if the cache lacks a row:
+//
+//   original ──► compact copy ──► view ──► features
+//
+// A job without copies reads its views from the originals, as do the test set and test-time views.
 
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { RowReader } from '@thaw/tasks/modalities/modality.ts';
-import { cachedCopies, copyLevelName } from '../../cache/copy-level.ts';
-import { makingCopies, readingCopies } from '../../cache/copy-sources.ts';
-import { featureSource } from '../../cache/feature-source.ts';
-import { type CachedInput, cachedInput, type InputLevelOptions, inputLevelName } from '../../cache/input-level.ts';
-import type { Level } from '../../cache/level.ts';
+import type { CacheFiller } from '../../cache/cache-filler.ts';
+import { type Copies, type CopyOptions, cachedCopies } from '../../cache/copy-level.ts';
+import type { FeatureSourceOptions } from '../../cache/feature-options.ts';
+import { featureSource, type RowFeatureSource } from '../../cache/feature-source.ts';
+import { type CachedInput, cachedInput, inputLevelName, releaseRow, rowsOfBlock } from '../../cache/input-level.ts';
+import { copyRefs, isCopyRef, type Level, type SampleRef, usesCopy } from '../../cache/level.ts';
 import { inputKey } from '../../cache/prefix-key.ts';
 import type { EngineClass } from '../../engine/engine.ts';
 
-export interface StageInputOptions extends Omit<InputLevelOptions, 'level'> {
+export interface StageInputOptions extends Omit<CopyOptions, 'comparedCopies'> {
   readonly engineClass: Pick<EngineClass, 'cpuFeatures'>;
   readonly reader: Pick<RowReader, 'key' | 'rowBytes' | 'copies'>;
+  /** Without a frozen prefix, views are decoded on every use, and only their copies are cached. */
+  readonly hasPrefix: boolean;
 }
 
-export interface StageInput extends CachedInput {
-  /** The level of decoded samples. */
+export interface StageInput {
+  readonly views: CachedInput;
+  /** The level of views that are cached as pixels. */
   readonly pixels: Level;
-  /** The levels that the store must retain. */
-  readonly levels: readonly Level[];
-  /** Opens the stage's feature source. */
-  readonly openSource: typeof featureSource;
+  /** The level that the views are read from. */
+  readonly level: Level;
+  openSource(options: Omit<FeatureSourceOptions, 'loadBlock'>): RowFeatureSource;
 }
 
 /** `stages` are the stage and those after it. */
@@ -31,13 +38,60 @@ export function stageInput(
 ): StageInput {
   const { reader, engineClass } = options;
   const pixels: Level = { key: inputKey(reader.key, engineClass), name: inputLevelName, rowBytes: reader.rowBytes };
-  if (!reader.copies || !stages.some(({ readsCopies }) => readsCopies))
-    return { ...cachedInput({ ...options, level: pixels }), pixels, levels: [pixels], openSource: featureSource };
-  const { key, rowBytes } = reader.copies;
-  const level: Level = { key: inputKey(key, engineClass), name: copyLevelName, rowBytes, isCopy: true };
-  const copies = cachedCopies({ ...options, level, rowBytes: reader.rowBytes });
-  if (stages[0]?.readsCopies)
-    return { ...copies, pixels, levels: [level], openSource: (given) => readingCopies(given, copies) };
-  const originals = cachedInput({ ...options, level: pixels, loadBlock: copies.loadOriginals });
-  return { ...originals, pixels, levels: [level], openSource: (given) => makingCopies(given, copies) };
+  const format = stages.some(({ readsCopies }) => readsCopies) ? reader.copies : undefined;
+  const copies = format && cachedCopies(format, { ...options, comparedCopies: 2 });
+  const isCopied = copies && stages[0]?.readsCopies;
+  const views = isCopied ? viewsOfCopies(copies, options) : cachedInput({ ...options, level: pixels });
+  const openSource: StageInput['openSource'] = (given) => {
+    const features = featureSource({ ...given, loadBlock: views.loadBlock });
+    if (!copies) return features;
+    const { fill, beginSharing, countUnshared, share } = options.hasPrefix ? withCopies(features, copies) : copies;
+    return { ...features, fill, beginSharing, countUnshared, share };
+  };
+  return { views, pixels, level: copies?.level ?? pixels, openSource };
+}
+
+function viewsOfCopies(
+  copies: Copies,
+  { loadBlock: decode, reader, counts, hasPrefix }: StageInputOptions,
+): CachedInput {
+  const needsFile = (ref: SampleRef): boolean => !usesCopy(ref) || copies.needsFile(ref);
+  const loadBlock: CachedInput['loadBlock'] = async (refs, following = []) => {
+    const [copied, downloads] = [refs.filter(usesCopy), following.filter(needsFile)];
+    counts.decoded += refs.length - copied.length;
+    if (!hasPrefix) counts.misses += copied.filter(copies.needsFile).length;
+    const rows = await copies.loadRows(copied, downloads);
+    return decode(
+      refs,
+      downloads,
+      refs.map((ref) => rows[copied.indexOf(ref)]),
+    );
+  };
+  return {
+    needsFile,
+    loadBlock,
+    releaseRow,
+    loadRows: async (refs, following) => rowsOfBlock(await loadBlock(refs, following), reader.rowBytes),
+  };
+}
+
+/** Also caches each sample's copy, in the room that the features leave. A copy's own ref needs no features. */
+function withCopies(features: CacheFiller, copies: Copies): CacheFiller {
+  const featureRefs = (refs: readonly SampleRef[]): SampleRef[] => refs.filter((ref) => !isCopyRef(ref));
+  const hasFeatures = (ref: SampleRef): boolean => features.countUnshared(featureRefs([ref])) === 0;
+  const copiesOf = async (refs: readonly SampleRef[]) => {
+    const needed = copyRefs(refs);
+    if (needed.some(copies.needsFile)) await copies.discover(needed);
+    return [{ level: copies.level, refs: needed }];
+  };
+  return {
+    fill: async (refs, purpose) => features.fill(refs, purpose, await copiesOf(refs)),
+    beginSharing: async (refs) => features.beginSharing(featureRefs(refs), await copiesOf(refs)),
+    countUnshared: (refs) => features.countUnshared(featureRefs(refs)) + copies.countUnshared(refs.filter(hasFeatures)),
+    async share(refs, upcoming) {
+      if (!refs.every(isCopyRef))
+        await copiesOf(refs).then(() => features.share(featureRefs(refs), featureRefs(upcoming)));
+      if (copies.countUnshared(refs) > 0) await copies.share(refs, upcoming.filter(hasFeatures));
+    },
+  };
 }

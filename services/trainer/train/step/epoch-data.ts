@@ -11,6 +11,7 @@ import {
 } from '@thaw/common/data/evaluation-parts.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { prefixComputes } from '@thaw/graph/stages/feature-levels.ts';
 import type { FillPurpose } from '../../cache/cache-filler.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import type { Upcoming } from '../../cache/read-ahead.ts';
@@ -98,7 +99,7 @@ function purposeOf({ directive, generation }: FillWork): FillPurpose {
 export function cachedRows(work: FillWork, shards: readonly number[]): number[] {
   const { job, shards: rowsOfShards } = work.context;
   // Mixed inputs have no cached features, but they are read from copies too.
-  if (work.runtime.stage.readsCopies && (job.train.mixup || job.train.cutmix))
+  if (cachesOnlyCopies(work) && (job.train.mixup || job.train.cutmix))
     return shards.flatMap((shard) => [...(rowsOfShards[shard] ?? [])]);
   const { epochFirstStep, firstStep, lastStep } = work.directive;
   const batches = epochBatches(work, shards);
@@ -113,12 +114,16 @@ export function viewRefs(work: FillWork, rows: Uint32Array): SampleRef[][] {
   const { context, directive, runtime } = work;
   const [refsOf, newIn] = [trainRefs(context), rowsNewIn(context)];
   const { views = context.job.data.views } = runtime.stage;
-  if (runtime.stage.readsCopies) return [refsOf(rows, plainView)];
+  if (cachesOnlyCopies(work)) return [refsOf(rows, plainView)];
   if (views === 'fresh') return [];
   return Array.from({ length: views === 'plain' ? 1 : Math.min(remainingEpochs(work), views) }, (_, i) => {
     const view = viewOf(directive.epoch + i, views);
     return refsOf(newIn(rows, view), view);
   });
+}
+
+function cachesOnlyCopies({ runtime: { stage, program } }: FillWork): boolean {
+  return stage.readsCopies === true && !prefixComputes(program.partition);
 }
 
 /** The validation samples that this member will evaluate, unless the membership changes first. */

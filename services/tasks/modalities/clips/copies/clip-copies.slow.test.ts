@@ -29,7 +29,7 @@ const usual = {
 function aReader(changes: object = {}, augment: readonly ClipAugmentation[] = [{ kind: 'moment' }, crop]) {
   const reader = openClipReader({ settings: { ...usual, ...changes } as ClipSettings, augment });
   const copies = reader.copies as SampleCopies;
-  return { reader, copies, copyOf: async (sample: Sample) => (await copies.prepare(sample))() };
+  return { reader, copies, copyOf: copies.make };
 }
 
 async function aVideo(name: string, filters: string, encoder = '-c:v libx264 -preset veryfast'): Promise<Sample> {
@@ -100,17 +100,6 @@ test('a copy and its views have the same bytes in a batch, alone, and without SI
     return run.call(this, ['-cpuflags', '0', ...options.map((one) => one.replace('cpu-independent', 'asm=0:$&'))]);
   });
   assert.deepEqual(await digests(), batched);
-});
-
-test('one decoder run serves the original and its copy', async (context) => {
-  const { reader, copies } = aReader();
-  const make = await copies.prepare(plain);
-  const { mock } = context.mock.method(DecodingShell.prototype, 'run');
-  await Promise.all([make(), reader.read(plain, null)]);
-  assert.deepEqual(
-    mock.calls.map((call) => call.arguments[0]?.includes('libx264')),
-    [false, true],
-  );
 });
 
 test('noise fits in a copy at any size', async () => {

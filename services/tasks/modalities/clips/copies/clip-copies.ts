@@ -19,7 +19,7 @@ export function clipCopies(settings: ClipSettings, augment: readonly ClipAugment
   return {
     key: JSON.stringify([copyRules, clipRules, clipDecoder, format]),
     rowBytes: format.bytes,
-    prepare: (sample) => prepareCopy(sample, format),
+    make: (sample) => makeCopy(sample, format),
     async read(copy, stream) {
       if (stream === null) return decodeCopy(copy, settings);
       const clip = await decodeCopy(copy, { ...settings, ...sampleClipCrop({ augment, stream }) });
@@ -28,7 +28,7 @@ export function clipCopies(settings: ClipSettings, augment: readonly ClipAugment
   };
 }
 
-async function prepareCopy({ bytes, timeRange }: Sample, format: CopyFormat): Promise<() => Promise<Uint8Array>> {
+async function makeCopy({ bytes, timeRange }: Sample, format: CopyFormat): Promise<Uint8Array> {
   const { video } = await clipDecoding.open(bytes);
   const end = format.hasShifts ? (timeRange?.end ?? (await clipDecoding.requireVideoSeconds(video))) : null;
   // Squashing does not depend on the aspect ratio, which takes an ffmpeg run to find.
@@ -51,10 +51,8 @@ async function prepareCopy({ bytes, timeRange }: Sample, format: CopyFormat): Pr
   const orMiddle = (thrown: unknown) =>
     thrown instanceof BadSample && !(thrown instanceof DecoderTimeout) ? decode(timeRange) : Promise.reject(thrown);
 
-  return async () => {
-    const decoding = typeof end === 'number' ? decodeShifted(end).catch(orMiddle) : decode(timeRange);
-    const { pixels, stored, grid, stream, transfer } = await decoding;
-    const header = { grid, aspectRatio, colors: colorSpaceOf(stream), transfer };
-    return encodeCopy({ header, pixels, stored, bytes: format.bytes });
-  };
+  const decoding = typeof end === 'number' ? decodeShifted(end).catch(orMiddle) : decode(timeRange);
+  const { pixels, stored, grid, stream, transfer } = await decoding;
+  const header = { grid, aspectRatio, colors: colorSpaceOf(stream), transfer };
+  return encodeCopy({ header, pixels, stored, bytes: format.bytes });
 }
