@@ -7,6 +7,7 @@ import { loadSync } from '@grpc/proto-loader';
 import type { ProtoGrpcType as BlobsProto } from './gen/blobs.ts';
 import type { ProtoGrpcType as FeaturesProto } from './gen/features.ts';
 import type { ProtoGrpcType as JobsProto } from './gen/jobs.ts';
+import type { ProtoGrpcType as PreprocessingProto } from './gen/preprocessing.ts';
 import type { ProtoGrpcType as SamplesProto } from './gen/samples.ts';
 import type { ProtoGrpcType as SessionProto } from './gen/session.ts';
 
@@ -16,6 +17,7 @@ export const protoFiles = [
   'thaw/v1/samples.proto',
   'thaw/v1/features.proto',
   'thaw/v1/jobs.proto',
+  'thaw/v1/preprocessing.proto',
 ] as const;
 
 /** How messages look in JavaScript; `npm run generate` passes the same options to the type generator. */
@@ -24,6 +26,7 @@ export const protoOptions = { longs: Number, bytes: Buffer, defaults: true, oneo
 export type ThawProto = BlobsProto['thaw']['v1'] &
   FeaturesProto['thaw']['v1'] &
   JobsProto['thaw']['v1'] &
+  PreprocessingProto['thaw']['v1'] &
   SamplesProto['thaw']['v1'] &
   SessionProto['thaw']['v1'];
 

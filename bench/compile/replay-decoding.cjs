@@ -4,6 +4,9 @@
 
 const threads = require('node:worker_threads');
 
+/** See services/trainer/cache/level.ts. */
+const copyView = -2;
+
 async function downloads(port, count) {
   await new Promise((resolve) => {
     let waiting = count;
@@ -24,12 +27,11 @@ if (threads.isMainThread) {
     }
   };
 } else if (threads.workerData === 'replay') {
-  threads.parentPort.on('message', async ({ id, refs, rows, port, copyUses = [] }) => {
-    const files = refs.filter((_, row) => !(copyUses[row] instanceof Uint8Array));
+  threads.parentPort.on('message', async ({ id, refs, rows, port, copies = [] }) => {
+    const files = refs.filter((_, row) => !copies[row]);
     if (port) await downloads(port, files.length);
-    const made = copyUses.flatMap((use, row) => (typeof use === 'string' ? [row] : []));
-    const copies = new Map(made.map((row) => [row, new Uint8Array(Number(process.env.REPLAYED_COPY_BYTES))]));
-    const input = new Uint8Array(rows * Number(process.env.REPLAYED_ROW_BYTES)).fill(128);
-    threads.parentPort.postMessage({ id, input, copies, present: refs.map(() => true) }, [input.buffer]);
+    const { REPLAYED_COPY_BYTES: copyBytes, REPLAYED_ROW_BYTES: viewBytes } = process.env;
+    const input = new Uint8Array(rows * Number(refs[0].view === copyView ? copyBytes : viewBytes)).fill(128);
+    threads.parentPort.postMessage({ id, input, present: refs.map(() => true) }, [input.buffer]);
   });
 }

@@ -1,5 +1,5 @@
-// Runs a job as the operator would, with processes in place of pods: a broker, a coordinator with a workspace folder, and
-// trainers that each have a node name and a disk of their own. As root, each also has its own host name and process IDs,
+// Runs a job as the operator would, with processes in place of pods: a broker, a coordinator with a workspace folder,
+// preprocessing pods, and trainers that each have a node name and a disk of their own. As root, each also has its own host name and process IDs,
 // so that trainers cannot share memory.
 
 import { spawn } from 'node:child_process';
@@ -32,7 +32,7 @@ export interface HostedJobOptions {
   /** The room for features in the workspace. They are then in a tmpfs, which does not outlive the coordinator. */
   readonly storeBytes?: number | undefined;
   /** The job file's content. */
-  readonly job: { readonly trainers: { readonly replicas: number } };
+  readonly job: { readonly trainers: { readonly replicas: number }; readonly preprocessing?: object };
   /** The bucket's endpoint and credentials, which only the coordinator gets. */
   readonly bucketEnv: NodeJS.ProcessEnv;
   /** The null driver's settings; absent for CPU trainers. */
@@ -41,6 +41,8 @@ export interface HostedJobOptions {
   readonly firstGpu?: NodeJS.ProcessEnv | undefined;
   /** The coordinator's metrics port. The trainers take the following ports, in the order in which they start. */
   readonly metricsPort?: number | undefined;
+  /** Runs once the preprocessing pods of a job with that field have started. */
+  readonly whilePreprocessing?: ((job: HostedJob) => Promise<void>) | undefined;
   /** A trainer's decoder sleeps this long for each video, which simulates slow decoding without using a core. */
   readonly decodeSeconds?: number | undefined;
 }
@@ -65,6 +67,9 @@ export class HostedJob {
   readonly #pods = new Map<string, Pod>();
   readonly #started = performance.now();
   #trainersStarted = 0;
+  #preprocessorsStarted = 0;
+  /** The time from the start of the preprocessing pods to that of the trainers. */
+  preprocessingSeconds = 0;
   #polls = 0;
 
   /** Starts a job, runs `work`, and then ends all of its processes. */
@@ -78,6 +83,7 @@ export class HostedJob {
     const job = new HostedJob(options, folder, await freePorts());
     try {
       await job.restartCoordinator();
+      if (options.job.preprocessing) await job.#preprocess();
       for (let i = 0; i < options.job.trainers.replicas; i++) await job.#startTrainer();
       return await work(job);
     } finally {
@@ -111,6 +117,8 @@ export class HostedJob {
       const status = await callCoordinator<JobStatus__Output>((options, done) =>
         this.#jobs.get({}, options, done),
       ).catch(() => null);
+      if (status && !status.preprocessing?.podsWanted)
+        for (const name of this.#podsOf('preprocessor')) await this.#remove(name);
       if (status && condition(status)) return status;
       if (status && ['Succeeded', 'Failed'].includes(status.state))
         throw new Error(`the job has ended: ${status.message}`);
@@ -136,6 +144,12 @@ export class HostedJob {
   async replaceTrainer(): Promise<void> {
     await this.#remove(this.#trainers()[0] as string);
     await this.#startTrainer();
+  }
+
+  /** Kills the oldest preprocessing pod, and starts another one. */
+  async replacePreprocessor(): Promise<void> {
+    await this.#remove(this.#podsOf('preprocessor')[0] as string);
+    await this.#startPreprocessor();
   }
 
   /** Kills the coordinator, if there is one, and starts another one. */
@@ -169,7 +183,7 @@ export class HostedJob {
   }
 
   /** The number of videos that the processes of a role, including killed ones, have decoded. */
-  async decodes(role: 'coordinator' | 'trainer'): Promise<number> {
+  async decodes(role: 'coordinator' | 'preprocessor' | 'trainer'): Promise<number> {
     return (await readFile(path.join(this.#folder, `${role}.decodes`)).catch(() => '')).length;
   }
 
@@ -179,7 +193,28 @@ export class HostedJob {
   }
 
   #trainers(): string[] {
-    return [...this.#pods.keys()].filter((name) => name !== 'coordinator');
+    return this.#podsOf('trainer');
+  }
+
+  #podsOf(role: 'preprocessor' | 'trainer'): string[] {
+    return [...this.#pods.keys()].filter((name) => name.startsWith(role));
+  }
+
+  async #preprocess(): Promise<void> {
+    const { preprocessing } = await this.until(() => true);
+    const started = this.seconds;
+    for (let i = 0; i < (preprocessing?.podsWanted ?? 0); i++) await this.#startPreprocessor();
+    await this.#options.whilePreprocessing?.(this);
+    await this.until((status) => !status.preprocessing?.holdsTrainers);
+    this.preprocessingSeconds = this.seconds - started;
+  }
+
+  async #startPreprocessor(): Promise<void> {
+    const name = `preprocessor-${this.#preprocessorsStarted++}`;
+    const env = { THAW_CACHE: await ownCache(path.join(this.#folder, name)) };
+    await countDecodes(env, path.join(this.#folder, 'preprocessor.decodes'), this.#options.decodeSeconds);
+    const command = [process.execPath, await compiledProgram('preprocessor')];
+    await this.#start(name, command, { ...env, THAW_COORDINATOR: this.#address, THAW_TRAINER_NAME: name });
   }
 
   async #startTrainer(): Promise<void> {

@@ -14,7 +14,7 @@ import {
   startSimulatedBucket,
 } from '../../test/support/s3/simulated-bucket.ts';
 import { thawOutput } from '../../test/support/thaw-process.ts';
-import { HostedJob } from './hosts.ts';
+import { HostedJob, type HostedJobOptions } from './hosts.ts';
 
 export interface Setup extends Omit<BucketOptions, 'videos'> {
   /** By default, tiny generated ones. */
@@ -32,7 +32,7 @@ export interface Setup extends Omit<BucketOptions, 'videos'> {
   readonly decodeSeconds?: number;
 }
 
-export interface RunOptions {
+export interface RunOptions extends Pick<HostedJobOptions, 'whilePreprocessing'> {
   readonly replicas: number;
   /** The workspace of an earlier run; by default an empty one. */
   readonly workspace?: string;
@@ -89,6 +89,7 @@ export async function runJob(setup: Setup, options: RunOptions) {
     decodeSeconds,
     metricsPort: options.metricsPort,
     storeBytes: options.storeBytes,
+    whilePreprocessing: options.whilePreprocessing,
   };
   return withBucket(setup, (bucket) =>
     HostedJob.run({ ...hosts, job: jobOf(setup, options), bucketEnv: bucket.env }, async (job) => {
@@ -113,6 +114,8 @@ export async function runJob(setup: Setup, options: RunOptions) {
           hosts: options.replicas,
           seconds,
           startSeconds,
+          /** This time is part of `startSeconds`. */
+          preprocessingSeconds: job.preprocessingSeconds,
           passSeconds: passEnd - startSeconds,
           /** From the end of the pass to the end of the first stage. */
           headSeconds,

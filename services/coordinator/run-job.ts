@@ -4,6 +4,7 @@ import { statfs } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection } from '@nats-io/transport-node';
 import type { Certificates } from '@thaw/common/certificates/read-certificates.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { localDialAddress } from '@thaw/common/environment/address.ts';
 import type { MlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
@@ -17,8 +18,9 @@ import { searchInBackground } from '@thaw/datasets/near-duplicates/background-se
 import { readabilityCheck } from '@thaw/datasets/remote/object-faults.ts';
 import { sharedFeatureFolder } from '@thaw/plan/feature-space.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { canPreprocess, preprocessingPlan } from '@thaw/plan/preprocessing-pods.ts';
 import { runEstimates } from '@thaw/plan/run-estimates.ts';
-import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
+import { featureLevelBytes, trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { fullBytes } from '../setup/storage-problem.mjs';
@@ -32,6 +34,7 @@ import { startGrpcServer, startViewServer } from './adapters/grpc-server.ts';
 import { openJobKey } from './adapters/job-key.ts';
 import { createJobsService } from './adapters/jobs-service.ts';
 import { type PackBucket, packBucket } from './adapters/pack-bucket.ts';
+import { createPreprocessingService } from './adapters/preprocessing-service.ts';
 import { createSampleService } from './adapters/sample-service.ts';
 import { createSessionService, type SessionService } from './adapters/session-service.ts';
 import { createStageCache } from './adapters/stage-cache/stage-cache.ts';
@@ -49,6 +52,7 @@ import { recoveredState } from './resume/recover-state.ts';
 import { loadCheckpoint, type StartOptions, type StartState, startState, stateLost } from './resume/start-state.ts';
 import { Coordinator } from './runtime/coordinator.ts';
 import type { CoordinatorPorts } from './runtime/ports.ts';
+import { type PreprocessorPool, preprocessorPool } from './runtime/preprocessor-pool.ts';
 import { storeArtifacts } from './store-artifacts.ts';
 import { startTracking } from './tracking/start-tracking.ts';
 import { brokerWait, type WaitReporter } from './waiting.ts';
@@ -244,6 +248,7 @@ async function coordinate({
         failed: (reason) => log.warn({ reason }, 'the search for near-duplicates across splits failed'),
       });
   const needs = trainerNeeds(prepared);
+  const preprocessors = preprocessorsOf(prepared, options, { taken, firstEvent });
   const ports: CoordinatorPorts = {
     clock: systemClock,
     startedAt: systemClock.monotonic() - 1000 * process.uptime(),
@@ -255,6 +260,7 @@ async function coordinate({
     stream: { append: (event) => orFullDisk(out, () => stream.append(event)), project: stream.project },
     sessions,
     natsUrl: natsUrls.trainer,
+    preprocessors,
     trainerSlots: options.trainerSlots && trainerSlotsIn(availableMemory(), needs, options.trainerSlots),
     isReplaced: options.replaced !== undefined,
     exporter: resultExporter({ out, prepared, blobs, clock: systemClock, ...(duplicateSearch && { duplicateSearch }) }),
@@ -279,7 +285,21 @@ async function coordinate({
     resume: () => coordinator.resume(),
     exited: (exit) => coordinator.post({ kind: 'exited', ...exit }),
   });
-  return serve(coordinator, { options, prepared, sessions, blobs, jobs }).finally(() => duplicateSearch?.close());
+  return serve(coordinator, { options, prepared, sessions, blobs, jobs, preprocessors }).finally(() =>
+    duplicateSearch?.close(),
+  );
+}
+
+/** A job that has trainers, or a checkpoint, has had its preprocessing. */
+function preprocessorsOf(
+  prepared: PreparedJob,
+  { replaced, isBucketReadOnly, log }: RunOptions,
+  { taken, firstEvent }: Pick<StartState, 'taken' | 'firstEvent'>,
+): PreprocessorPool | undefined {
+  const hasBegun =
+    taken.members.length > 0 || taken.cursor.step > 0 || (firstEvent.kind === 'restored' && firstEvent.checkpoint);
+  const plan = replaced && !isBucketReadOnly && !hasBegun && preprocessingPlan(prepared);
+  return plan ? preprocessorPool(plan, { clock: systemClock, log }) : undefined;
 }
 
 interface Services {
@@ -288,6 +308,7 @@ interface Services {
   readonly sessions: SessionService;
   readonly blobs: BlobStore;
   readonly jobs: JobsHandlers;
+  readonly preprocessors: PreprocessorPool | undefined;
 }
 
 async function serve(coordinator: Coordinator, services: Services): Promise<JobState> {
@@ -307,6 +328,7 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
     }),
     samples: createSampleService(prepared, sampleMetrics(registry)),
     features: createFeatureService(featureStore(prepared, options)),
+    preprocessing: createPreprocessingService(coordinator.state, services.preprocessors),
     jobs,
     healthy: () => coordinator.unhealthy === null,
   };
@@ -364,7 +386,9 @@ function featureStore(
 ): PackFolder | PackBucket {
   if (prepared.sharedBucket) return packBucket(prepared.sharedBucket, isBucketReadOnly);
   const { root, budget } = sharedFeatureFolder(prepared, { cacheDirectory, isWorkspace: replaced !== undefined });
-  return packFolder(root, budget);
+  // Preprocessing pods may still be writing when the first trainer reserves room for only a few rows.
+  const jobBytes = replaced && canPreprocess(prepared) ? sumOf(featureLevelBytes(prepared)) : 0;
+  return packFolder(root, (space) => budget({ ...space, neededBytes: Math.max(space.neededBytes, jobBytes) }));
 }
 
 /** Runs the job and logs its progress to TensorBoard and MLflow. */

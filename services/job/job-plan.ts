@@ -112,6 +112,24 @@ export interface JobPlan extends BadSampleLimit {
 /** The fields that depend on the model's size, and affect no weights. */
 export type RunEstimates = Pick<JobPlan, 'usualTimes' | 'engineTimes' | 'stageSeconds' | 'stageGpuBytes' | 'costNote'>;
 
+/** The pods without GPUs that make a job's compact copies. */
+export interface PreprocessingPlan {
+  readonly pods: number;
+  /** One pod's default requests. */
+  readonly cores: number;
+  readonly memoryBytes: number;
+  readonly scratchBytes: number;
+  readonly samples: number;
+  readonly chunks: number;
+  /** The estimated wall time with all pods. */
+  readonly seconds: number;
+  /** The cores on which one trainer would probably make the copies. */
+  readonly trainerCores: number;
+  /** The time without progress after which the trainers take over, and its extension during an outage of the bucket. */
+  readonly timeoutSeconds: number;
+  readonly bucketRetrySeconds: number;
+}
+
 export interface EarlierJob {
   readonly isResumed: boolean;
   /** The step after which it was resumed, once its checkpoint has been read. */

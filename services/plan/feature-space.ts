@@ -2,6 +2,7 @@
 
 import path from 'node:path';
 import { sumOf } from '@thaw/common/data/sum.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import {
   type FolderBudget,
   freeBytesAt,
@@ -15,6 +16,7 @@ import { storedLevels } from '@thaw/common/features/stored-levels.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { jobCopyFormat } from './copy-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
+import { canPreprocess } from './preprocessing-pods.ts';
 import { featureBytesMax, featureLevelBytes } from './trainer-needs.ts';
 
 export interface CoordinatorCache {
@@ -39,6 +41,18 @@ export function sharedFeatureFolder(
 
 /** A warning with the remedy, if the features fit neither in the shared store nor in a trainer's memory. */
 export function cacheWarning(prepared: PreparedJob, cache: CoordinatorCache): string | undefined {
+  const lack = lackOfRoom(prepared, cache);
+  const effect = "The rest is not shared, and is recomputed in every epoch unless a trainer's own cache has room";
+  return lack && `${lack.finding}. ${effect}; ${lack.remedy}`;
+}
+
+/** Refuses a job on a cluster whose compact copies do not fit, because its GPUs would decode most videos again. */
+export function requireRoomForCopies(prepared: PreparedJob, cache: CoordinatorCache): void {
+  const lack = cache.isWorkspace && canPreprocess(prepared) && lackOfRoom(prepared, cache);
+  if (lack) throw new ThawError('JobInvalid', `spec.workspace: ${lack.finding}; ${lack.remedy}`);
+}
+
+function lackOfRoom(prepared: PreparedJob, cache: CoordinatorCache) {
   const neededBytes = sumOf(featureLevelBytes(prepared));
   if (prepared.sharedBucket || neededBytes <= (prepared.job.trainers.cache?.memoryBytes ?? featureBytesMax))
     return undefined;
@@ -46,11 +60,10 @@ export function cacheWarning(prepared: PreparedJob, cache: CoordinatorCache): st
   const usedBytes = sumOf(storedLevels(root).map(({ bytes }) => bytes));
   const roomBytes = budget({ usedBytes, neededBytes, freeBytes: freeBytesAt(root) });
   if (neededBytes <= roomBytes) return undefined;
-  return (
-    `the job's ${contentsOf(prepared)} take ${bytesText(neededBytes)}, but ${root} may hold only ${bytesText(roomBytes)}. The rest is not ` +
-    "shared, and is recomputed in every epoch unless a trainer's own cache has room; " +
-    `${diskRemedy(prepared, cache, neededBytes)}, or ${bucketRemedy}`
-  );
+  return {
+    finding: `the job's ${contentsOf(prepared)} take ${bytesText(neededBytes)}, but ${root} may hold only ${bytesText(roomBytes)}`,
+    remedy: `${diskRemedy(prepared, cache, neededBytes)}, or ${bucketRemedy}`,
+  };
 }
 
 /** The warnings of `thaw plan`, which does not know whether the job will run on this machine or on a cluster. */
@@ -59,7 +72,8 @@ export function plannedCacheWarnings(prepared: PreparedJob, cacheDirectory: stri
   const onCluster =
     !prepared.sharedBucket &&
     neededBytes > workspaceStoreBytes &&
-    `on Kubernetes, the job's ${contentsOf(prepared)} (${bytesText(neededBytes)}) do not fit on the default workspace volume; ` +
+    `on Kubernetes, the job's ${contentsOf(prepared)} (${bytesText(neededBytes)}) do not fit on the default workspace volume` +
+      `${canPreprocess(prepared) ? ', so the job is refused' : ''}; ` +
       `${workspaceRemedy(neededBytes)}, or ${bucketRemedy}`;
   return [cacheWarning(prepared, { cacheDirectory, isWorkspace: false }), onCluster].filter(
     (text) => typeof text === 'string',

@@ -102,7 +102,10 @@ export function copySecondsOf(prepared: PreparedJob): CopySeconds | null {
   return prepared.copySeconds ?? typicalCopySeconds(prepared, decodeSecondsOf(prepared));
 }
 
-function typicalCopySeconds(prepared: PreparedJob, decodeSeconds = typicalDecodeSeconds(prepared)): CopySeconds | null {
+export function typicalCopySeconds(
+  prepared: PreparedJob,
+  decodeSeconds = typicalDecodeSeconds(prepared),
+): CopySeconds | null {
   if (decodeSeconds === null || !jobCopyFormat(prepared.job)) return null;
   const { decodeFactor, encodingPerByte, readingPerByte, perRun } = copySeconds;
   return {

@@ -53,6 +53,7 @@ import { openPretrained, type Pretrained } from './open-pretrained.ts';
 import { planJob, sampleCounts } from './plan-job.ts';
 import { prepareStages } from './prepare-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
+import { preprocessingWarnings } from './preprocessing-pods.ts';
 import { openPreviousTask, type PreviousTask, withPreviousTask } from './previous-task.ts';
 import { type StoredDataset, storedChunks } from './stored-dataset.ts';
 
@@ -237,6 +238,7 @@ async function assemble(
     trace,
   });
   const digest = jobDigest(job, { model: source.digest, data: manifest.digest });
+  const { defaults = latestDefaults, preprocessing } = parsed.job.spec;
   const warnings = [
     ...(source.warnings ?? []),
     ...cut.samples.warnings,
@@ -246,13 +248,15 @@ async function assemble(
     ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train, classes: manifest.classes }),
     ...learningRateWarnings(parsed.job.spec, graph, stages),
     ...localRateWarnings(parsed.job.spec, job),
+    ...preprocessingWarnings({ job, defaults, preprocessing }),
     ...stages.flatMap((stage) => stage.warnings),
   ];
   const { pretrained, tokenizer, transformersConfig, torchModules } = source;
   return {
     job,
     jobDigest: digest,
-    defaults: parsed.job.spec.defaults ?? latestDefaults,
+    defaults,
+    ...(preprocessing && { preprocessing }),
     trace,
     modelDigest: source.digest,
     ...(parsed.job.spec.train.schedule?.stages === undefined && { hasPreset: true }),

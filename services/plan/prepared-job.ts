@@ -12,6 +12,7 @@ import type { StageStatistics } from '@thaw/graph/stages/batch-statistics.ts';
 import type { JobPlan, StagePlan } from '@thaw/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { RuleEffect } from '@thaw/job/rules/rule.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { OriginModule } from '@thaw/models/peft/peft-modules.ts';
 import type { PretrainedFiles } from '@thaw/results/report.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
@@ -30,6 +31,8 @@ export interface PreparedJob {
   readonly hasPreset?: true;
   /** Set if the job has the default shards and batch size of a large dataset. */
   readonly hasScaledBatch?: true;
+  /** The job file's settings for preprocessing pods, which are no part of the resolved job. */
+  readonly preprocessing?: JobSpec['preprocessing'];
   /** The CPU time to decode one sample, if `thaw plan` has measured it. */
   readonly decodeSeconds?: number | undefined;
   /** The same for a job with compact copies. */

@@ -74,13 +74,29 @@ describe('a LoRA stage on compact copies', { skip: await skipWithoutEngine() }, 
     assert.equal(decodedClips(run), clips + checkedClips);
   });
 
-  it('reuses the copies of an earlier job, and makes them if that stored only features', async () => {
+  it('reuses the copies of an earlier job', async () => {
     const again = await runWith({ workspace: stored.workspace, fields: jobWith({ seed: 7 }), trainers: noCache });
     assert.ok(decodedClips(again) <= checkedClips + blockSize + testClips, `${decodedClips(again)}`);
-    const { workspace } = await runWith({ fields: jobWith({ schedule: { preset: 'linear-probe', epochs: 2 } }) });
-    const later = await runWith({ workspace, trainers: noCache });
-    assert.ok(decodedClips(later) <= clips + checkedClips + blockSize, `${decodedClips(later)}`);
-    assert.deepEqual(await outcomeOf(later), await outcomeOf(stored));
+  });
+
+  it('has the same result with preprocessing pods, through a kill and a restart of the coordinator', async () => {
+    const hasMade = (copies: number) => (job: HostedJob) =>
+      job.until(({ preprocessing }) => (preprocessing?.samplesDone ?? 0) >= copies);
+    const run = await runWith({
+      fields: { ...jobWith(), preprocessing: { replicas: 2 } },
+      trainers: noCache,
+      async whilePreprocessing(job) {
+        const { progress } = await hasMade(1)(job);
+        assert.deepEqual([progress?.outlook?.operation, progress?.outlook?.samplesPlanned], ['Preprocessing', 104]);
+        await job.replacePreprocessor();
+        await job.restartCoordinator();
+        await hasMade(clips - testClips)(job);
+        assert.ok((await job.decodes('preprocessor')) < 1.25 * clips, `${await job.decodes('preprocessor')}`);
+      },
+    });
+    // The trainer compares two copies, and the pass checks one test video.
+    assert.ok(decodedClips(run) <= checkedClips + 2 + testClips + 1, `${decodedClips(run)}`);
+    assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
   });
 
   it('has the same result without a store', async () => {

@@ -21,18 +21,22 @@ export interface ImageContents {
 }
 
 const names = Object.keys(programSources) as ProgramName[];
-const isTrainerProgram = (name: ProgramName): boolean => /^@thaw\/(trainer|inference)\//.test(programSources[name]);
+/** Preprocessing pods need no engine, so they start from the small image. */
+const isTrainerProgram = (name: ProgramName): boolean =>
+  name !== 'preprocessor' && /^@thaw\/(trainer|inference)\//.test(programSources[name]);
 
 /**
- * Maps command names to programs: `thaw` is the CLI, `thaw-trainer` the trainer. Only a package's main.ts becomes a
- * command.
+ * Maps command names to programs: `thaw` is the CLI, `thaw-trainer` the trainer. Only a package's main.ts and the
+ * preprocessor become commands.
  */
 function commandsOf(programs: readonly ProgramName[]): Map<string, ProgramName> {
-  const entryPoints = programs.filter((name) => /^@thaw\/[^/]+\/main\.ts$/.test(programSources[name]));
+  const entryPoints = programs.filter(
+    (name) => name === 'preprocessor' || /^@thaw\/[^/]+\/main\.ts$/.test(programSources[name]),
+  );
   return new Map(entryPoints.map((name) => [name === 'cli' ? 'thaw' : `thaw-${name}`, name]));
 }
 
-const nonTrainerPrograms = names.filter((name) => !isTrainerProgram(name));
+const nonTrainerPrograms = names.filter((name) => !isTrainerProgram(name) || name === 'loading');
 const nonTrainerCommands = commandsOf(nonTrainerPrograms);
 const trainerPrograms = names.filter((name) => isTrainerProgram(name) || name === 'cli');
 

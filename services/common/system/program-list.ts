@@ -10,6 +10,7 @@ export const programSources = {
   comms: '@thaw/trainer/comms/worker.ts',
   loading: '@thaw/trainer/data/loading-thread.ts',
   trial: '@thaw/trainer/compile-check/main.ts',
+  preprocessor: '@thaw/trainer/preprocessor/main.ts',
   inference: '@thaw/inference/process/main.ts',
   decoding: '@thaw/inference/process/decoding-thread.ts',
   operator: '@thaw/operator/main.ts',

@@ -21,6 +21,8 @@ export const callers: Rules = {
   '/thaw.v1.Features/Write': trainer,
   '/thaw.v1.Features/Reserve': trainer,
   '/thaw.v1.Features/Locate': trainer,
+  '/thaw.v1.Preprocessing/Open': trainer,
+  '/thaw.v1.Preprocessing/Report': trainer,
   '/thaw.v1.Jobs/Get': reader,
   '/thaw.v1.Jobs/Watch': reader,
   '/thaw.v1.Jobs/Cancel': operator,

@@ -1,4 +1,4 @@
-// The coordinator's gRPC server: Session, Blobs, Samples, Features, Jobs and the standard health service. With TLS, it
+// The coordinator's gRPC server: Session, Blobs, Samples, Features, Preprocessing, Jobs and the standard health service. With TLS, it
 // accepts only client certificates from the same CA. A second, plaintext server listens on the loopback interface and
 // serves only the job's status.
 
@@ -9,6 +9,7 @@ import { type Access, startServer } from '@thaw/common/wire/server/start-server.
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { FeaturesHandlers } from '@thaw/proto/gen/thaw/v1/Features.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
+import type { PreprocessingHandlers } from '@thaw/proto/gen/thaw/v1/Preprocessing.ts';
 import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SessionHandlers } from '@thaw/proto/gen/thaw/v1/Session.ts';
 import { thawProto } from '@thaw/proto/load.ts';
@@ -20,6 +21,7 @@ export interface GrpcServices {
   readonly blobs: BlobsHandlers;
   readonly samples: SamplesHandlers;
   readonly features: FeaturesHandlers;
+  readonly preprocessing: PreprocessingHandlers;
   readonly jobs: JobsHandlers;
   readonly healthy: () => boolean;
 }
@@ -50,6 +52,7 @@ export async function startGrpcServer(
     server.addService(thaw.Blobs.service, services.blobs);
     server.addService(thaw.Samples.service, services.samples);
     server.addService(thaw.Features.service, services.features);
+    server.addService(thaw.Preprocessing.service, services.preprocessing);
     server.addService(thaw.Jobs.service, services.jobs);
     server.addService(loadHealthService(), healthService(services.healthy));
   });

@@ -21,6 +21,16 @@ function positionMetrics(registry: Registry, coordinator: Coordinator): void {
   gauge('thaw_coordinator_phase', `Job phase: ${phases.map((name, i) => `${i} ${name}`).join(', ')}.`, () =>
     phases.indexOf(state().phase),
   );
+  labeledCallbackGauge(registry, {
+    name: 'thaw_coordinator_preprocessing_pods',
+    help: 'Preprocessing pods that are wanted, and that are working. Absent in a job without them.',
+    labelNames: ['state'],
+    read: () => {
+      const { preprocessing } = coordinator.status();
+      const pods = preprocessing ? { wanted: preprocessing.podsWanted, working: preprocessing.podsWorking } : {};
+      return Object.entries(pods).map(([state, count]) => [{ state }, count]);
+    },
+  });
   gauge('thaw_coordinator_stage', 'Index of the stage, from 0.', () => state().cursor.stage);
   labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_stage_info',

@@ -6,6 +6,7 @@ import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { displayedState } from '../core/pauses/pause-point.ts';
+import { withCopiesMade, withPreprocessing } from '../core/preprocessing/preprocessing-status.ts';
 import { advanceProgress, type Forecast, forecast } from '../core/progress/forecast.ts';
 import { jobStatus, type MetricsBySplit, metricsBySplit } from '../core/progress/status.ts';
 import type { CoreEvent } from '../core/state/events.ts';
@@ -36,7 +37,7 @@ export interface JobMonitor {
 export function jobMonitor(taken: JobState, ports: CoordinatorPorts): JobMonitor {
   const clock: Pick<Clock, 'wall' | 'monotonic'> = ports.clock;
   const [heartbeats, meter, advisor] = [createHeartbeats(), paceMeter(), scaleAdvisor(ports.trainerSlots)];
-  const speeds = speedMeter();
+  const [speeds, { preprocessors }] = [speedMeter(), ports];
   const bucketWait = createBucketWait(heartbeats, ports);
   const activities = activityLedger(taken, ports.startedAt ?? clock.monotonic());
   const forecastOf = (state: JobState): Forecast =>
@@ -53,6 +54,7 @@ export function jobMonitor(taken: JobState, ports: CoordinatorPorts): JobMonitor
     },
     tick(state) {
       bucketWait.observe(state);
+      preprocessors?.tick(state);
       const extraction = { secondsLeft: forecastOf(state).featureSecondsLeft, limit: meter.read(state).limit };
       const size = advisor.observe(state, heartbeats.training(state), clock.wall(), extraction);
       const found = state.hasSlowExchangeLogged ? null : advisor.slowExchange;
@@ -63,10 +65,14 @@ export function jobMonitor(taken: JobState, ports: CoordinatorPorts): JobMonitor
         ...(found ? [{ kind: 'slowExchange', found } as const] : []),
       ];
     },
-    measured: (before, next) => ({
-      activitySeconds: activities.advance(before, clock.monotonic()),
-      progress: advanceProgress(next, forecastOf(next)),
-    }),
+    measured(before, next) {
+      const expected = forecastOf(next);
+      const progress = advanceProgress(next, expected);
+      return {
+        activitySeconds: activities.advance(before, clock.monotonic()),
+        progress: preprocessors ? withCopiesMade(progress, preprocessors.state, expected.secondsLeft) : progress,
+      };
+    },
     status(state) {
       const wait = bucketWait.status(state);
       const observed = {
@@ -75,12 +81,13 @@ export function jobMonitor(taken: JobState, ports: CoordinatorPorts): JobMonitor
         limits: scalingLimits(state, ports.trainerSlots),
         doubledStepShare: advisor.doubledStepShare,
       };
-      return {
+      const status = {
         ...jobStatus(displayedState(state), heartbeats.training(state), clock.wall(), observed),
         ...wait,
         advice: advisor.advice,
         slowExchange: advisor.slowExchange,
       };
+      return preprocessors ? withPreprocessing(status, preprocessors.state) : status;
     },
     metrics: (state) => metricsBySplit(displayedState(state), heartbeats.training(state)),
     heartbeat: heartbeats.of,

@@ -18,6 +18,7 @@ import type {
   SeenBadSamples,
   StageResult,
 } from '../core/state/state.ts';
+import type { PreprocessorPool } from './preprocessor-pool.ts';
 
 /** Stores the job's state in one JetStream KV entry, by compare-and-set. */
 export interface StateStore {
@@ -119,6 +120,8 @@ export interface CoordinatorPorts {
   /** Loads the checkpoint to resume from when no trainer holds the state, and deletes all unneeded blobs. */
   loadCheckpoint(state: JobState): Promise<LoadedCheckpoint>;
   readonly natsUrl: string;
+  /** Absent unless preprocessing pods make the job's compact copies. */
+  readonly preprocessors?: PreprocessorPool | undefined;
   /** Number of trainer slots on this machine. Absent if only the job limits the number of trainers. */
   readonly trainerSlots?: number | undefined;
   /** True if this process is restarted when it exits. It then exits on losing the broker instead of failing the job. */

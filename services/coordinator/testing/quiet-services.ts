@@ -13,6 +13,7 @@ export function quietServices(view: Partial<JobView> = {}): GrpcServices {
     blobs: noBlobs,
     samples: { Fetch: (call) => call.end() },
     features: createFeatureService(packFolder('/dev/null', () => 0)),
+    preprocessing: { Open: (_call, reply) => reply(null, {}), Report: (_call, reply) => reply(null, {}) },
     jobs: createJobsService({
       status: () => ({ name: 'digits' }),
       events: () => ({ lines: [], next: 0 }),

@@ -91,6 +91,12 @@ export const preprocessingSchema = z
       .max(256)
       .optional()
       .describe('Number of pods; 0 leaves the copies to the trainers. Default: the number that `thaw plan` shows.'),
+    timeoutSeconds: z
+      .int()
+      .min(1)
+      .max(86_400)
+      .optional()
+      .describe('The trainers start and make the missing copies after this long without progress. Default: 600.'),
     ...podFields,
   })
   .describe(

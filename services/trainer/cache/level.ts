@@ -67,7 +67,7 @@ export function takesAugmentation({ set, view }: Pick<SampleRef, 'set' | 'view'>
 /** The `view` of a ref whose row is the sample's compact copy. */
 const copyView = -2;
 
-export function copyRef({ set, index }: SampleRef): SampleRef {
+export function copyRef({ set, index }: Pick<SampleRef, 'set' | 'index'>): SampleRef {
   return { set, index, view: copyView };
 }
 

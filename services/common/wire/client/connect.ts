@@ -12,6 +12,7 @@ import {
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
+import type { PreprocessingClient } from '@thaw/proto/gen/thaw/v1/Preprocessing.ts';
 import type { SamplesClient } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SessionClient } from '@thaw/proto/gen/thaw/v1/Session.ts';
 import { thawProto } from '@thaw/proto/load.ts';
@@ -64,6 +65,10 @@ export function connectSamples(address: string, access = openAccess): SamplesCli
 
 export function connectFeatures(address: string, access = openAccess): FeaturesClient {
   return new (thawProto().Features)(address, channelCredentials(access), optionsFor(access));
+}
+
+export function connectPreprocessing(address: string, access = openAccess): PreprocessingClient {
+  return new (thawProto().Preprocessing)(address, channelCredentials(access), optionsFor(access));
 }
 
 /** Connects to another trainer, for its blobs. */

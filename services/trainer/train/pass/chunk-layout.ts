@@ -6,11 +6,19 @@ import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { hasRemoteData } from '@thaw/job/remote-data.ts';
 import { type BlockLayout, packBlocks } from '../../cache/block-positions.ts';
-import type { SampleRef } from '../../cache/level.ts';
+import { copyRef, type SampleRef } from '../../cache/level.ts';
 import type { JobContext } from '../stage/job-context.ts';
 
 /** A local file is divided among chunks if it has more than this fraction of all samples. */
 const localFileShareMax = 1 / 32;
+
+/** The compact copies of a job. They follow the shards, so that a trainer later reads few packs. */
+export function allCopies({ manifest, shards }: Pick<JobContext, 'manifest' | 'shards'>): SampleRef[] {
+  return [
+    ...shards.flatMap((rows) => Array.from(rows, (index) => copyRef({ set: 'train', index }))),
+    ...Array.from({ length: manifest.sets.validation.ids.length }, (_, index) => copyRef({ set: 'validation', index })),
+  ];
+}
 
 interface RunChunkOptions extends BlockLayout, Pick<JobContext, 'job' | 'manifest'> {
   readonly chunks: number;

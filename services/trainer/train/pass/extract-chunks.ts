@@ -5,7 +5,9 @@ import { sumOf } from '@thaw/common/data/sum.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { FeatureWork } from '@thaw/proto/gen/thaw/v1/FeatureWork.ts';
 import type { HeadScore } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
-import type { SharedRoom } from '../../cache/feature-store.ts';
+import type { CacheFiller } from '../../cache/cache-filler.ts';
+import type { FeatureStore, SharedRoom } from '../../cache/feature-store.ts';
+import type { SampleRef } from '../../cache/level.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 
 export interface ChunkExtractor {
@@ -23,6 +25,23 @@ export interface ChunkExtractor {
   resume?(): void;
   /** The results of all chunks so far, if they are the depths of a head search. */
   scores?(): HeadScore[];
+}
+
+/** Computes the samples of each chunk into the shared store, which `features` must have reserved. */
+export function sharingExtractor(
+  chunks: readonly (readonly SampleRef[])[],
+  { features, store, lookaheadRows }: { features: CacheFiller; store: FeatureStore; lookaheadRows: number },
+): ChunkExtractor {
+  const refsOf = (chunk: number): readonly SampleRef[] => chunks[chunk] ?? [];
+  return {
+    missingRows: chunks.map((refs) => features.countUnshared(refs)),
+    lookaheadRows,
+    room: () => store.sharedRoom,
+    extract: (chunk, upcoming) => features.share(refsOf(chunk), upcoming.flatMap(refsOf)),
+    flush: () => store.flush(),
+    isRefused: () => store.isSharingRefused,
+    resume: () => store.resumeSharing(),
+  };
 }
 
 export interface PassWork {

@@ -7,14 +7,14 @@ import { fitsOnValidation } from '@thaw/job/total-test-views.ts';
 import { hasFixedPositions, openBlocksMax, samplePositions } from '../../cache/block-positions.ts';
 import type { CacheFiller } from '../../cache/cache-filler.ts';
 import type { FeatureStore } from '../../cache/feature-store.ts';
-import { copyRef, copyRefs, refKey, type SampleRef } from '../../cache/level.ts';
+import { copyRefs, refKey, type SampleRef } from '../../cache/level.ts';
 import { lengthsIn } from '../../data/text-lengths.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import type { LoadedModel } from '../stage/load-job-model.ts';
 import { cachedRows, type FillWork, viewRefs } from '../step/epoch-data.ts';
 import { inViews } from '../step/evaluation.ts';
-import { runChunks } from './chunk-layout.ts';
-import type { ChunkExtractor } from './extract-chunks.ts';
+import { allCopies, runChunks } from './chunk-layout.ts';
+import { type ChunkExtractor, sharingExtractor } from './extract-chunks.ts';
 
 export interface ExtractorWork extends FillWork, Pick<LoadedModel, 'engine' | 'blocksAhead'> {
   readonly store: FeatureStore;
@@ -49,19 +49,10 @@ export async function jobExtractor(
       : undefined,
   });
   await features.beginSharing(inStoringOrder(refs));
-  const refsOf = (chunk: number): SampleRef[] => ordered[chunk] ?? [];
-  const missingRows = ordered.map((chunk) => features.countUnshared(chunk));
   // Unless the chunks consist of whole blocks, only a long queue of samples fills a GPU's fixed positions.
   const isRagged = isPositioned && (job.data.views > 1 || manifest.sets.train.timeRanges !== undefined);
-  return {
-    missingRows,
-    lookaheadRows: blockSize * (blocksAhead + (isRagged ? openBlocksMax : 0)),
-    room: () => store.sharedRoom,
-    extract: (chunk, upcoming) => features.share(refsOf(chunk), upcoming.flatMap(refsOf)),
-    flush: () => store.flush(),
-    isRefused: () => store.isSharingRefused,
-    resume: () => store.resumeSharing(),
-  };
+  const lookaheadRows = blockSize * (blocksAhead + (isRagged ? openBlocksMax : 0));
+  return sharingExtractor(ordered, { features, store, lookaheadRows });
 }
 
 /**
@@ -97,14 +88,6 @@ export function passRefs(work: FillWork): SampleRef[] {
   // A block has texts of one length.
   const lengthOf = lengthsIn(context);
   return lengthOf ? refs.sort((a, b) => lengthOf(a) - lengthOf(b)) : refs;
-}
-
-/** The compact copies of a job, in the order of the shards. */
-export function allCopies(context: Pick<JobContext, 'manifest' | 'shards'>): SampleRef[] {
-  const train = context.shards.flatMap((rows) =>
-    Array.from(rows, (index): SampleRef => ({ set: 'train', index, view: 0 })),
-  );
-  return [...train, ...splitRefs(context, 'validation')].map(copyRef);
 }
 
 /** The validation and test samples, in all the views that the job evaluates. */

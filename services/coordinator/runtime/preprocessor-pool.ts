@@ -1,0 +1,56 @@
+// Runs the decisions about a job's preprocessing pods on the coordinator's clock, and logs them.
+
+import type { Clock } from '@thaw/common/system/clock.ts';
+import type { Logger } from '@thaw/common/system/logger.ts';
+import type { PreprocessingPlan } from '@thaw/job/job-plan.ts';
+import type { PreprocessingReport__Output } from '@thaw/proto/gen/thaw/v1/PreprocessingReport.ts';
+import type { PreprocessingWork } from '@thaw/proto/gen/thaw/v1/PreprocessingWork.ts';
+import {
+  beginPreprocessing,
+  ended,
+  onReport,
+  onTick,
+  type Preprocessing,
+  samplesDone,
+} from '../core/preprocessing/preprocessing.ts';
+import { isTerminal, type JobState } from '../core/state/state.ts';
+
+export interface PreprocessorPool {
+  readonly state: Preprocessing;
+  report(report: PreprocessingReport__Output): PreprocessingWork;
+  tick(job: JobState): void;
+}
+
+interface PoolPorts {
+  readonly clock: Pick<Clock, 'monotonic'>;
+  readonly log: Pick<Logger, 'info' | 'warn'>;
+}
+
+export function preprocessorPool(plan: PreprocessingPlan, { clock, log }: PoolPorts): PreprocessorPool {
+  const now = (): number => clock.monotonic() / 1000;
+  let state = beginPreprocessing(plan, now());
+  const update = (next: Preprocessing): void => {
+    const facts = () => ({ copies: samplesDone(next), samples: plan.samples });
+    if (next.end?.fallback && !state.end) log.warn(facts(), `trainers make the missing copies: ${next.end.fallback}`);
+    else if (state.holdsTrainers && !next.holdsTrainers) log.info(facts(), 'trainers no longer wait for the copies');
+    state = next;
+  };
+  return {
+    get state() {
+      return state;
+    },
+    report(report) {
+      update(onReport(state, report, now()));
+      const { incarnation } = report;
+      const chunks = [...(state.chunks.assigned[incarnation]?.chunks ?? [])];
+      return { chunks, isUnknown: !state.end && !(incarnation in state.pods) };
+    },
+    tick(job) {
+      if (state.end) return;
+      if (isTerminal(job) || job.isPassOver || job.cursor.step > 0) update(ended(state, ''));
+      // A suspended job has no pods, and its time limits start again when it resumes.
+      else if (job.phase === 'Suspended') state = { ...state, progressAt: now(), enoughCoresAt: now() };
+      else update(onTick(job.members.length > 0 ? { ...state, holdsTrainers: false } : state, job.wanted, now()));
+    },
+  };
+}

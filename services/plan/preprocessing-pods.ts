@@ -1,0 +1,71 @@
+// Decides whether a job on a cluster makes its compact copies on pods without GPUs, and sizes those pods (ADR 51). The
+// choice does not affect the weights. It uses no measured time, so that `thaw plan` and the coordinator agree. Pure.
+
+import { downloadScratchBytes } from '@thaw/common/data/download-budget.ts';
+import { chunkCount } from '@thaw/common/features/chunk-count.ts';
+import { bucketRetrySecondsDefault } from '@thaw/common/network/retry-deadline.ts';
+import type { PreprocessingPlan } from '@thaw/job/job-plan.ts';
+import { extractsFromCopies } from '@thaw/job/remote-data.ts';
+import { defaultTopology } from '@thaw/schedule/step-time.ts';
+import { copySecondsOf, typicalCopySeconds } from './gpu-feeding.ts';
+import type { PreparedJob } from './prepared-job.ts';
+
+/** Two pods fit a node with 8 cores, and one fits a node with 4, next to its system pods. */
+const podCores = 3;
+/** About 660 cores saturate a workspace volume with 125 MB/s. */
+const podsMax = 128;
+/** A core makes this many copies of 720p videos in an hour. The core hours do not depend on the number of pods. */
+const samplesPerCore = 2000;
+/** The pods pay if they save this much GPU time, and each core gets at least this much work. */
+const workSecondsMin = { gpu: 300, core: 30 };
+/** The copies of a chunk fit in one pack, and take a pod under a minute. */
+const chunkSamplesMax = 64;
+const timeoutSecondsDefault = 600;
+const memoryBytes = { process: 600e6, perCore: 300e6, perSample: 1200 };
+const temporaryBytes = 100e6;
+
+/** Whether trainers need nothing of the training and validation videos but their copies. */
+export function canPreprocess({ job, defaults }: Pick<PreparedJob, 'job' | 'defaults'>): boolean {
+  return defaults >= 7 && extractsFromCopies(job);
+}
+
+/** Null if the trainers make the copies. `trainers` is the number that the job starts with. */
+export function preprocessingPlan(
+  prepared: PreparedJob,
+  trainers = prepared.job.trainers.replicas,
+): PreprocessingPlan | null {
+  if (!canPreprocess(prepared)) return null;
+  const { job, plan, manifest, preprocessing: given } = prepared;
+  const samples = plan.samples.train + plan.samples.validation;
+  const trainerCores = job.trainers.gpus > 0 ? defaultTopology.coresPerTrainer : job.trainers.threads;
+  const pods = given?.replicas ?? (job.trainers.gpus > 0 ? advisedPods(prepared, samples, trainers) : 0);
+  if (pods === 0) return null;
+  return {
+    pods,
+    cores: podCores,
+    memoryBytes: memoryBytes.process + podCores * memoryBytes.perCore + samples * memoryBytes.perSample,
+    scratchBytes: temporaryBytes + downloadScratchBytes(manifest),
+    samples,
+    chunks: Math.max(chunkCount(samples, podCores), Math.ceil(samples / chunkSamplesMax)),
+    seconds: (samples * (copySecondsOf(prepared)?.making ?? 0)) / (pods * podCores),
+    trainerCores,
+    timeoutSeconds: given?.timeoutSeconds ?? timeoutSecondsDefault,
+    bucketRetrySeconds: job.bucket?.retrySeconds ?? bucketRetrySecondsDefault,
+  };
+}
+
+/** The pods get twice the cores that the trainers would have, so that the job also ends sooner. */
+function advisedPods(prepared: PreparedJob, samples: number, trainers: number): number {
+  const { coresPerTrainer } = defaultTopology;
+  const seconds = samples * (typicalCopySeconds(prepared)?.making ?? 0);
+  if (seconds / coresPerTrainer < workSecondsMin.gpu) return 0;
+  const cores = Math.max(samples / samplesPerCore, 2 * trainers * coresPerTrainer);
+  return Math.min(podsMax, Math.ceil(Math.min(cores, seconds / workSecondsMin.core) / podCores));
+}
+
+export function preprocessingWarnings(prepared: Pick<PreparedJob, 'job' | 'defaults' | 'preprocessing'>): string[] {
+  if (!prepared.preprocessing?.replicas || canPreprocess(prepared)) return [];
+  return [
+    'spec.preprocessing.replicas has no effect: only a video job that trains on compact copies, with defaults 7 or later, has preprocessing pods',
+  ];
+}

@@ -1,0 +1,124 @@
+// Makes the compact copies of the chunks that the coordinator assigns, with the loader and the cache of a trainer. It
+// declares no sample bad: a copy that it cannot make is left to the trainers.
+
+import { createHash } from 'node:crypto';
+import { cpus } from 'node:os';
+import { readManifest } from '@thaw/common/data/manifest-file.ts';
+import { shardTrainSet } from '@thaw/common/data/shards.ts';
+import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Logger } from '@thaw/common/system/logger.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { loaderLayout } from '@thaw/tasks/modalities/loader-layout.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
+import { cachedCopies } from '../cache/copy-level.ts';
+import { noFeatureCounts } from '../cache/feature-counts.ts';
+import type { LoadBlock } from '../cache/input-level.ts';
+import { openFeatureStore } from '../cache/open-store.ts';
+import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
+import { loaderPool } from '../data/loader-pool.ts';
+import { openSamples } from '../data/open-samples.ts';
+import { allCopies, runChunks } from '../train/pass/chunk-layout.ts';
+import { extractChunks, sharingExtractor } from '../train/pass/extract-chunks.ts';
+import { chunkReporter } from './chunk-reporter.ts';
+import { type ConnectOptions, connectCoordinator } from './coordinator-link.ts';
+
+export interface PreprocessorOptions extends ConnectOptions {
+  readonly cacheDirectory: string;
+  readonly cores: number;
+  readonly log: Logger;
+}
+
+export interface Preprocessor {
+  readonly failed: Promise<never>;
+  /** Stores the copies that are made, and gives up the unfinished chunks. */
+  leave(): Promise<void>;
+}
+
+/** A clip that cannot be encoded is skipped, but this many in a row are a fault of the node. */
+const failuresMax = 16;
+/** Without a model, nothing is gained by loading samples together. */
+const blockSize = 1;
+
+/** Never resolves if the job needs no preprocessing pods any more. */
+export async function startPreprocessor(options: PreprocessorOptions): Promise<Preprocessor> {
+  const { cacheDirectory, cores, log } = options;
+  const link = await connectCoordinator(options);
+  const { uid, jobDigest, manifestDigest, dataRoot, chunks } = link.job;
+  if (chunks === 0) return new Promise(() => undefined);
+  const job = JSON.parse(new TextDecoder().decode(await link.fetch(jobDigest))) as ResolvedJob;
+  const manifest = readManifest(await link.fetch(manifestDigest));
+  if (job.bucket) link.bucket.retrySeconds = job.bucket.retrySeconds;
+  // Each file is read once, so this process caches nothing.
+  const context = { job: { ...job, trainers: { ...job.trainers, cache: {} } }, manifest, dataRoot };
+  const uncached = { context, cacheDirectory, diskBytes: 0, memoryBytes: 0, log };
+  const { requestDownloads } = await openSamples({ ...uncached, servedRoot: dataRoot, link });
+
+  const [modality, samples] = [modalityOf(job.task), { settings: job.model.preprocessing, augment: job.data.augment }];
+  const { copies: format, rowBytes } = await modality.open(samples);
+  invariant(format !== undefined, 'a job with preprocessing pods has compact copies');
+  const { blocksAhead, ...threads } = loaderLayout({ modality, cores, blockSize, rowBytes: format.rowBytes });
+  const { loadBlock } = loaderPool({
+    ...samples,
+    ...threads,
+    task: job.task,
+    root: dataRoot,
+    seed: job.train.seed,
+    manifest,
+    blockSize,
+    rowBytes,
+    copies: format,
+    requestDownloads,
+    onBad(bad) {
+      for (const { set, id, reason } of bad) log.warn({ set, id, reason }, 'this sample is left to the trainers');
+    },
+  });
+
+  const [counts, board] = [noFeatureCounts(), progressBoard(newBoardBuffer())];
+  const store = openFeatureStore({ ...uncached, counts, origin: originOfCpu(format.key), served: link.features });
+  const copies = cachedCopies(format, {
+    store,
+    counts,
+    board,
+    blockSize,
+    blocksAhead,
+    comparedCopies: 0,
+    loadBlock: skippingFailures(loadBlock, format.rowBytes, log),
+    wait: (work) => work,
+    checkCanceled: async () => undefined,
+  });
+  const refs = allCopies({ manifest, shards: shardTrainSet(manifest, job.data.shards) });
+  const layout = runChunks(refs, { job, manifest, chunks, blockSize, runToken: uid });
+  await copies.beginSharing(refs);
+  const extractor = sharingExtractor(layout, { features: copies, store, lookaheadRows: blocksAhead });
+  log.info({ cores, samples: refs.length, missing: copies.countUnshared(refs) }, 'ready');
+  const reporter = chunkReporter({ link, board, cores, chunkSizes: layout.map(({ length }) => length) });
+  return {
+    failed: Promise.race([
+      extractChunks({ link: reporter, revision: 0, extractor, featureWork: () => ({}) }),
+      reporter.failed,
+    ]),
+    leave: () => store.flush().finally(reporter.leave),
+  };
+}
+
+/** Trainers compare a few copies of each origin with their own. */
+function originOfCpu(copyKey: string) {
+  const check = createHash('sha256').update(`${copyKey} ${cpus()[0]?.model}`).digest('hex').slice(0, 32);
+  return { check, machine: check };
+}
+
+export function skippingFailures(loadBlock: LoadBlock, rowBytes: number, log: Pick<Logger, 'warn'>): LoadBlock {
+  let failures = 0;
+  return async (refs, following) => {
+    try {
+      const block = await loadBlock(refs, following);
+      failures = 0;
+      return block;
+    } catch (thrown) {
+      const { code, message } = toThawError(thrown);
+      if (code !== 'Internal' || ++failures >= failuresMax) throw thrown;
+      log.warn({ reason: message }, 'this sample is left to the trainers');
+      return { input: new Uint8Array(refs.length * rowBytes), present: refs.map(() => false) };
+    }
+  };
+}
