@@ -24,6 +24,7 @@ const [checkedClips, blockSize] = [24, 32];
 const headSteps = (2 * trainClips) / 8;
 const noCache = { cache: { memory: '0', disk: '0' } };
 const jobWith = (train: object = {}) => ({
+  defaults: 7,
   data: { source: 's3://data/clips', shards: 4 },
   train: { microBatch: 2, localSteps: 2, schedule: { preset: 'lp-lora', epochs: 2 }, ...train },
 });
