@@ -25,7 +25,7 @@ import { exchangeSize, networkBytesPerStep } from '@thaw/plan/stage-exchange.ts'
 import { atLargestHead } from '@thaw/plan/stage-tensors.ts';
 import { cachedSamples, stageBytes, type TrainerNeeds, trainerNeeds, viewsUsed } from '@thaw/plan/trainer-needs.ts';
 import { type TrainingMethod, trainingMethods } from '@thaw/plan/training-methods.ts';
-import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { type ResolvedStage, regularStages, type SampleLimit, stageSamples } from '@thaw/schedule/resolved-stage.ts';
 import { defaultTopology, type Topology } from '@thaw/schedule/step-time.ts';
 import type { ThroughputUnit } from '@thaw/tasks/modalities/modality.ts';
 import type { TestViews } from '@thaw/tasks/modalities/test-views.ts';
@@ -117,6 +117,10 @@ export interface StageSummary {
   readonly batchNorm: ResolvedStage['batchNorm'];
   /** Number of normalization layers whose running statistics the stage updates or re-estimates. */
   readonly statisticsLayers: number;
+  /** Set if the stage reads only this many samples of each split. */
+  readonly samples?: SampleLimit;
+  /** Set if the stage runs only after a rollback of the one before it. */
+  readonly isFallback?: true;
   readonly microBatch: number;
   readonly globalBatch: number;
   readonly stepsPerEpoch: number;
@@ -178,7 +182,7 @@ export function planSummary(
       views: job.data.views,
       differentViews: distinctViews(job),
     },
-    ...testViews(prepared, stages.at(-1), pace),
+    ...testViews(prepared, regularStages(stages).at(-1), pace),
     ...previousTask(prepared),
     trainers: job.trainers.replicas,
     topology,
@@ -222,6 +226,7 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
   const size = exchangeSize(job, planned);
   const ranked = rankedSummary(prepared, stage);
   const views = viewsUsed(prepared, plan);
+  const { train, validation } = stageSamples(prepared.plan.samples, stage);
   return {
     name: stage.name,
     select: stage.select,
@@ -233,8 +238,10 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
     learningRate: stage.learningRate,
     batchNorm: stage.batchNorm,
     statisticsLayers: statistics.moved.entries.length + statistics.adapted.entries.length,
+    ...(stage.sampleLimit && { samples: { train, validation } }),
+    ...(stage.isFallback && { isFallback: true }),
     microBatch: stage.microBatch,
-    globalBatch: Math.min(stage.microBatch * job.data.shards, prepared.plan.samples.train),
+    globalBatch: Math.min(stage.microBatch * job.data.shards, train),
     stepsPerEpoch: plan.stepsPerEpoch,
     epochsMax: epochsOf(plan),
     stepsMax: plan.steps,
@@ -247,7 +254,7 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
     viewsMet: stage.views === 'fresh' ? epochsOf(plan) : views,
     ...(stage.views === 'fresh' && { freshViews: job.data.augment.map(({ kind }) => standardName(kind)) }),
     ...(stage.readsCopies && { copies: copySizes(prepared) }),
-    cacheBytes: prefixComputes(partition) ? cachedSamples(prepared, views) * sampleBytesAt(graph, partition) : 0,
+    cacheBytes: prefixComputes(partition) ? cachedSamples(prepared, views, stage) * sampleBytesAt(graph, partition) : 0,
     storedBefore: isCachedEarlier(widestCuts(graph, job.stages), job.stages.indexOf(stage)),
     trainerBytesAtMin: stageBytes(...atLargestHead(prepared, planned)).memoryBytes,
     ...(job.trainers.gpus > 0 && { gpuMemoryBytes: gpuMemoryBytes(...atLargestHead(prepared, planned)) }),

@@ -85,6 +85,7 @@ function uncorrectable({ defaults, model, data, train, output }: JobSpec): objec
     training,
     optimizer: optimizerSchema.parse({ [kind]: { ...optimizer?.[kind], learningRate: 1 } }),
     preset: schedule?.preset,
+    headSamples: schedule?.headSamples,
     stages: schedule?.stages?.map((stage) => ({
       ...stage,
       learningRate: null,

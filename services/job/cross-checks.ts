@@ -13,6 +13,7 @@ import type { SampleSpec } from '@thaw/tasks/modalities/modality.ts';
 import { isLowerBetter, modalityOf } from '@thaw/tasks/tasks.ts';
 import { cronProblems } from './cron-schedule.ts';
 import { foldOf } from './fold.ts';
+import { headSamplesProblems } from './rules/bounded-head.ts';
 import { loraPresetProblems } from './rules/lora-preset.ts';
 import { blockPresets } from './rules/presets.ts';
 import { baseShards } from './schema/data.ts';
@@ -30,6 +31,7 @@ export function crossProblems({ spec }: JobFile): Problem[] {
     ...retentionProblems(spec),
     ...scheduleProblems(spec),
     ...loraPresetProblems(spec),
+    ...headSamplesProblems(spec),
     ...localStepsProblems(spec),
     ...builtinProblems(spec),
     ...peftProblems(spec),

@@ -46,6 +46,7 @@ const folders = spec({
 });
 const nightly = spec({ repeat: { schedule: '@daily' } });
 const preset = spec({ train: { schedule: { stages: undefined, preset: 'lp-ft' } } });
+const videoLora = spec({ ...(clip.spec as Fields), train: { schedule: { stages: undefined, preset: 'lp-lora' } } });
 const boxes = (loss: string) =>
   spec({
     task: 'objectDetection',
@@ -212,6 +213,7 @@ const flips: Readonly<Record<string, Flip>> = {
   'spec.train.ema.decay': flip('result', 0.9, spec({ train: { ema: {} } })),
   'spec.train.schedule.preset': flip('result', 'full', preset),
   'spec.train.schedule.epochs': flip('result', 2, preset),
+  'spec.train.schedule.headSamples': flip('result', 30, videoLora),
   'spec.train.schedule.stages[].name': flip('result', 'renamed'),
   'spec.train.schedule.stages[].trainable': flip('result', ['head/**', 'last(2)']),
   'spec.train.schedule.stages[].epochs': flip('result', 4, stages),

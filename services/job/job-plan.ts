@@ -8,7 +8,7 @@ import type { PerSplit, SplitName } from '@thaw/common/data/manifest.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { HeadSearch } from '@thaw/graph/head-search/candidates.ts';
 import type { OutputScale } from '@thaw/graph/output-spec.ts';
-import type { AdvanceRule } from '@thaw/schedule/resolved-stage.ts';
+import { type AdvanceRule, type SampleLimit, stageSamples } from '@thaw/schedule/resolved-stage.ts';
 import type { ThroughputUnit } from '@thaw/tasks/modalities/modality.ts';
 import type { Correction } from './corrections.ts';
 
@@ -258,6 +258,10 @@ export interface StagePlan {
   readonly ranked?: number;
   /** Absent if the stage is validated only after each epoch. */
   readonly subset?: SubsetPlan;
+  /** The samples of a stage that reads a part of the data, and the number of parts of its validation. */
+  readonly sampleLimit?: SampleLimit & { readonly validationParts: number };
+  /** Set for a last stage that runs only if the stage before it is rolled back. */
+  readonly isFallback?: true;
 }
 
 /** Checks of the training loss, all before the end of the stage's first epoch. */
@@ -291,4 +295,12 @@ export function stepsInEpoch(stage: StagePlan, epochInStage: number): number {
 /** Upper bound on the steps of the whole job. */
 export function totalSteps({ stages }: Pick<JobPlan, 'stages'>): number {
   return stages.reduce((sum, { steps }) => sum + steps, 0);
+}
+
+/** For events and reports: the training samples of a stage that reads a part of them, and of its fallback. */
+export function describedSamples(
+  { samples }: Pick<JobPlan, 'samples'>,
+  stage?: StagePlan,
+): { readonly trainSamples?: number } {
+  return stage?.sampleLimit || stage?.isFallback ? { trainSamples: stageSamples(samples, stage).train } : {};
 }

@@ -13,9 +13,10 @@ export function extractsFromCopies({ stages }: ResolvedJob): boolean {
 
 /**
  * Whether the extraction pass leaves out most of the test set. A last stage on compact copies is tested on the originals, which
- * would be downloaded twice for features that only a rollback reads.
+ * would be downloaded twice for features that only a rollback reads. A head stage on a part of the data is not tested.
  */
 export function defersTestSet(job: ResolvedJob): boolean {
+  if (job.stages[0]?.sampleLimit) return true;
   return hasRemoteData(job) && job.stages.at(-1)?.readsCopies === true;
 }
 

@@ -4,7 +4,7 @@ import { badSampleLimitOf } from '@thaw/common/data/bad-sample-limit.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { bytesOfQuantity } from '@thaw/common/text/byte-quantity.ts';
-import type { Optimizer, ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { type Optimizer, type ResolvedStage, regularStages } from '@thaw/schedule/resolved-stage.ts';
 import { type TestViews, viewCount } from '@thaw/tasks/modalities/test-views.ts';
 import { resolveClassWeights, trainingClasses } from '@thaw/tasks/objectives/classification/class-weights.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
@@ -15,6 +15,7 @@ import type { ParsedJob } from './parse.ts';
 import { resolveLoss, resolveModel } from './resolve-model.ts';
 import type { ResolvedData, ResolvedJob, ResolvedRetention, ResolvedSplit } from './resolved-job.ts';
 import { batchOf } from './rules/batch-rules.ts';
+import { withHeadSamples } from './rules/bounded-head.ts';
 import { probeWidthOf } from './rules/linear-probe.ts';
 import { hasLoraPreset } from './rules/lora-preset.ts';
 import type { ScheduleFacts } from './rules/stage-draft.ts';
@@ -66,7 +67,7 @@ export function resolveJob(parsed: ParsedJob, facts: JobFacts, overrides: Overri
     apiVersion,
     name: metadata.name,
     task: spec.task,
-    model: resolveModel(parsed, { ...schedule, ...facts }),
+    model: resolveModel(parsed, { ...withHeadSamples(schedule), ...facts }),
     data: resolveData(spec, facts, { views: overrides.views, shards: schedule.shards }),
     train: {
       seed: spec.train.seed,
@@ -99,7 +100,7 @@ export function resolveJob(parsed: ParsedJob, facts: JobFacts, overrides: Overri
 
 /** The validation metric that selects the best epoch of the last stage. */
 export function selectionMetric({ output }: JobSpec, stages: readonly ResolvedStage[]): string {
-  const last = stages.at(-1);
+  const last = regularStages(stages).at(-1);
   return output.metric ?? last?.selectsBy ?? last?.advanceOn?.metric ?? 'loss';
 }
 

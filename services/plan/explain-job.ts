@@ -45,6 +45,7 @@ const sharedFields: Readonly<Record<string, string>> = {
   emaDecay: 'train.ema',
   clipNorm: 'train.gradientClip',
   views: 'data.views',
+  sampleLimit: 'train.schedule.headSamples',
 };
 
 /** `given` is the job file, without the schema's defaults. */

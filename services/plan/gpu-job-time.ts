@@ -6,6 +6,7 @@ import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import { compiledCosts, jobCosts } from '@thaw/schedule/cost-constants.ts';
+import { regularStages, stageSamples } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
 import type { StepTime } from '@thaw/schedule/step-time.ts';
@@ -68,14 +69,14 @@ export interface GpuStageTime extends StepTime {
 /** Trainers that would get the model too late to save any time are left out. */
 export function gpuJobTime(prepared: PreparedJob, group: GpuGroup): GpuJobTime {
   const { job, graph, plan } = prepared;
-  const stageModels = prepared.stages.map((_, index) => stageTimes(prepared, index, group));
+  const stageModels = regularStages(job.stages).map((_, index) => stageTimes(prepared, index, group));
   const weightBytes = 4 * parametersOf(graph.layers);
   const fixedSeconds = fixedStartSeconds(prepared, group);
   const sendSeconds = Math.max(
     weightBytes * jobCosts.startSecondsPerWeightByte,
     transferSeconds(weightBytes, 'coordinator', group),
   );
-  const testSeconds = plan.samples.test * evaluationSeconds(prepared, prepared.stages.length - 1, group);
+  const testSeconds = plan.samples.test * evaluationSeconds(prepared, stageModels.length - 1, group);
   const timeOn = (gpus: number): GpuJobTime => {
     // The trainers get the weights one after another, and each starts to extract features when it has them.
     const startSeconds = fixedSeconds + ((gpus + 1) / 2) * (jobCosts.startSecondsPerTrainer + sendSeconds);
@@ -111,7 +112,8 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
   const stepOnAll = stepOn(group);
   const steps = Math.round(expectedSteps(plan, index === 0));
   const epochs = Math.ceil(steps / plan.stepsPerEpoch);
-  const validationSeconds = prepared.plan.samples.validation * evaluationSeconds(prepared, index, group);
+  const validationSeconds =
+    stageSamples(prepared.plan.samples, stage).validation * evaluationSeconds(prepared, index, group);
   const timeOn = (trainers: number): GpuStageTime => {
     const members = { ...group, gpus: trainers };
     const [step, share] = [stepOn(members), largestShare(prepared, trainers)];

@@ -8,6 +8,7 @@ import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
 import { defersTestSet, readsRecordingParts } from '@thaw/job/remote-data.ts';
 import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { jobCosts } from '@thaw/schedule/cost-constants.ts';
+import { regularStages, stageSamples } from '@thaw/schedule/resolved-stage.ts';
 import { linkSeconds, nodesFor } from '@thaw/schedule/step-time.ts';
 import { loaderCoresMax } from '@thaw/tasks/modalities/loader-layout.ts';
 import { copySizes } from './copy-stages.ts';
@@ -54,8 +55,11 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
   const { train, validation, test } = plan.windows ?? plan.samples;
   const tested = totalTestViews(job, plan.samples) || test;
   const isDeferred = defersTestSet(job);
-  const rowsOf = ({ stage, plan }: PreparedStage): number =>
-    stage.readsCopies ? train + validation : train * viewsUsed(prepared, plan) + validation + (isDeferred ? 0 : tested);
+  const rowsOf = ({ stage, plan }: PreparedStage): number => {
+    const own = stageSamples({ train, validation }, stage);
+    if (stage.readsCopies) return own.train + own.validation;
+    return own.train * viewsUsed(prepared, plan) + own.validation + (isDeferred ? 0 : tested);
+  };
   const [decodeSeconds, copySeconds] = [decodeSecondsOf(prepared) ?? 0, copySecondsOf(prepared)];
   const cuts = widestCuts(graph, job.stages);
   const epochRows = train + validation;
@@ -73,6 +77,7 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
     const rowSeconds = (prefixSeconds * (slowdowns?.[index]?.frozen ?? 1)) / jobCosts.blockFill;
     const isFresh = stage.stage.views === 'fresh';
     const bytes = isFresh && !copying ? 0 : rowsOf(stage) * rowBytes;
+    const own = stageSamples({ train, validation }, stage.stage);
     const key = partition.boundary.join();
     const isReused = stored.has(key);
     const precedingBytes = stored.get(key)?.precedingBytes ?? storedBytes();
@@ -80,7 +85,7 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
     return {
       frozenSeconds: isCached || isFresh ? 0 : rowsOf(stage) * rowSeconds,
       bytes,
-      epochBytes: epochRows * rowBytes,
+      epochBytes: (own.train + own.validation) * rowBytes,
       precedingBytes,
       isReused,
       viewSeconds: copying ? epochRows * copying.reading : 0,
@@ -92,7 +97,7 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
     };
   });
   const copyingSeconds = copySeconds ? epochRows * (copySeconds.making - decodeSeconds) : 0;
-  const last = job.stages.at(-1);
+  const last = regularStages(job.stages).at(-1);
   return {
     fileBytes: fileBytes * (isDeferred ? epochShare : 1),
     decodeSeconds: rowsOf(prepared.stages[0] as PreparedStage) * decodeSeconds + copyingSeconds,

@@ -14,7 +14,7 @@ import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { RuleContext } from '@thaw/job/rules/rule.ts';
 import { applyRules } from '@thaw/job/rules/rule.ts';
 import { epochSettingsDigest, stageSettingsDigest } from '@thaw/job/settings-digests.ts';
-import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { type ResolvedStage, regularStages, stageSamples } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf, roundsPerEpoch } from '@thaw/schedule/rounds.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/schedule/steps.ts';
 import { checkStatistics } from './check-statistics.ts';
@@ -22,6 +22,7 @@ import { locateStageField, withJobLocation } from './error-locations.ts';
 import type { SizedJob } from './gpu-memory.ts';
 import { requireGpuTensors } from './gpu-tensors.ts';
 import { requireCutmixGrid } from './mixing.ts';
+import { sampleCounts } from './plan-job.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { compiled, plannedRules } from './rule-list.ts';
 import { stageTensors } from './stage-tensors.ts';
@@ -76,12 +77,12 @@ function prepareStage(graph: Graph, job: ResolvedJob, options: StageOptions): Pr
     statistics,
     tensors: trainable.length,
     shards: job.data.shards,
-    trainSamples: options.manifest.sets.train.ids.length,
+    trainSamples: stageSamples(sampleCounts(options.manifest), stage).train,
     views: job.data.views,
   });
   requireFrozenWindows(graph, stage, partition);
   if (job.trainers.gpus > 0) requireGpuTensors(job.task, graph, { stage, partition, trainable });
-  const plan = withSubset(stagePlan(job, stage, options), stage, { job, graph, ...options });
+  const plan = withSubset(stagePlan(job, stage, { ...options, graph }), stage, { job, graph, ...options });
   return { stage, plan, trainable, layers, statistics, partition, warnings };
 }
 
@@ -109,13 +110,19 @@ function withSubset(
   return { ...plan, subset: { everySteps: rounds * localSteps, samples, parts } };
 }
 
-function stagePlan(job: ResolvedJob, stage: ResolvedStage, { index, manifest }: StageOptions): StagePlan {
+function stagePlan(
+  job: ResolvedJob,
+  stage: ResolvedStage,
+  { index, manifest, graph }: StageOptions & Pick<StageInputs, 'graph'>,
+): StagePlan {
   const { data, output, stages } = job;
-  const largestShard = shardSize(manifest.sets.train.ids.length, data.shards, 0);
+  const { train, validation } = stageSamples(sampleCounts(manifest), stage);
+  const validationParts = evaluationPartCount(validation, blockSizeOf(graph), job);
+  const largestShard = shardSize(train, data.shards, 0);
   const perEpoch = stepsPerEpoch([largestShard], stage.microBatch);
   const { name, advanceOn, optimizerState, onEnter, onWorse } = stage;
   const ranked = rankedCount(stage.select);
-  const isLast = index === stages.length - 1;
+  const isLast = index === regularStages(stages).length - 1;
   // The last stage selects its best epoch by output.metric; earlier stages use their early stopping metric.
   const metric = isLast ? output.metric : (advanceOn?.metric ?? output.metric);
   const epochDigest = epochSettingsDigest(stage, metric);
@@ -134,6 +141,8 @@ function stagePlan(job: ResolvedJob, stage: ResolvedStage, { index, manifest }: 
     ...(stage.validatesStart && { validatesStart: true }),
     ...(stage.mayRestart && { rateCheck: rateCheckPlan(stage, data.shards, perEpoch) }),
     ...(ranked !== null && { ranked }),
+    ...(stage.sampleLimit && { sampleLimit: { train, validation, validationParts } }),
+    ...(stage.isFallback && { isFallback: true }),
   };
 }
 

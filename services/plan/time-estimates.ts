@@ -9,6 +9,7 @@ import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { forwardMacs, stepMacs, typicalMacsPerThreadSecond } from '@thaw/models/mac-count.ts';
 import { jobCosts } from '@thaw/schedule/cost-constants.ts';
+import { stageSamples } from '@thaw/schedule/resolved-stage.ts';
 import type { MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
@@ -38,12 +39,13 @@ export function timesAt(planned: Planned, macsPerSecond: number): EstimatedTimes
   const forward = (paths: readonly string[] = []): number =>
     scale * estimateForwardSeconds({ job, graph, weights }, paths);
   const cuts = widestCuts(graph, job.stages);
+  const tested = stages.findLast(({ stage }) => !stage.isFallback);
   // The full forward pass already counts one window per sample.
   const otherWindows = windows ? windows.test - samples.test : 0;
-  const otherWindowsCost = otherWindows * forward(stages.at(-1)?.partition.prefix ?? []);
+  const otherWindowsCost = otherWindows * forward(tested?.partition.prefix ?? []);
   const testPasses = job.data.testViews ? totalTestViews(job, samples) : samples.test;
   return {
-    cachedTestSeconds: testPasses * forward(stages.at(-1)?.partition.suffix),
+    cachedTestSeconds: testPasses * forward(tested?.partition.suffix),
     rowSeconds: forward(stages[0]?.partition.prefix),
     exportSeconds: 4 * parametersOf(graph.layers) * jobCosts.exportSecondsPerWeightByte,
     testSeconds: testPasses * forward(graph.layers.map(({ path }) => path)) + otherWindowsCost,
@@ -54,13 +56,13 @@ export function timesAt(planned: Planned, macsPerSecond: number): EstimatedTimes
       const prefix = forward(partition.prefix);
       const extractedSamples = isCachedEarlier(cuts, index)
         ? 0
-        : cachedSamples({ job, plan: planned }, viewsUsed({ job }, plan));
+        : cachedSamples({ job, plan: planned }, viewsUsed({ job }, plan), stage);
       // Fresh views, and inputs mixed with other samples, have no cacheable features.
       const uncachedPrefixSeconds = mixesInput(job) || stage.views === 'fresh' ? stage.microBatch * prefix : 0;
       return {
         passSeconds: extractedSamples * (windows?.ofSample ?? 1) * prefix,
         shardSeconds: scale * estimateShardSeconds({ job, graph }, prepared) + uncachedPrefixSeconds,
-        validationSeconds: samples.validation * forward(partition.suffix),
+        validationSeconds: stageSamples(samples, stage).validation * forward(partition.suffix),
       };
     }),
   };
@@ -89,7 +91,8 @@ export function estimateShardSeconds(
 
 /** A machine's speed relative to a typical one, from its measured times for the last stage. */
 export function relativeSpeedOf(prepared: PreparedJob, { stages }: Pick<MeasuredTimes, 'stages'>): number | undefined {
-  const [stage, times] = [prepared.stages.at(-1), stages.at(-1)];
+  const last = prepared.stages.findLastIndex(({ stage }) => !stage.isFallback);
+  const [stage, times] = [prepared.stages[last], stages[last]];
   if (!stage || !times) return undefined;
   // Include the frozen layers, because a head-only step is dominated by overhead rather than MACs.
   const estimatedSeconds =

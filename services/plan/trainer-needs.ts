@@ -23,6 +23,7 @@ import { distinctViews } from '@thaw/job/duplicate-views.ts';
 import { epochsOf } from '@thaw/job/job-plan.ts';
 import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { podCacheBytesMax } from '@thaw/schedule/cost-constants.ts';
+import { type ResolvedStage, stageSamples } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { loaderCoresMax } from '@thaw/tasks/modalities/loader-layout.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
@@ -227,9 +228,13 @@ interface CachedSamples extends Pick<PreparedJob, 'job'> {
 
 /**
  * Number of cached samples in one level. Samples mixed at the input are not cached. Parts of long videos share windows,
- * so they count as the number of samples that their windows would fill.
+ * so they count as the number of samples that their windows would fill. With `stage`, only that stage's samples count.
  */
-export function cachedSamples({ job, plan: { samples, windows } }: CachedSamples, views: number): number {
-  const { train, validation } = windows ?? samples;
+export function cachedSamples(
+  { job, plan: { samples, windows } }: CachedSamples,
+  views: number,
+  stage?: ResolvedStage,
+): number {
+  const { train, validation } = windows ?? stageSamples(samples, stage);
   return ((mixesInput(job) ? 0 : train * views) + validation) / (windows?.ofSample ?? 1);
 }

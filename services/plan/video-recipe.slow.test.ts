@@ -104,6 +104,25 @@ it('the checks of the loss end rounds, and precede the end of the first epoch', 
   }
 });
 
+it("a head stage on a part of the clips has that part's steps, validation and estimates", async () => {
+  const part = ['train.schedule.preset=lp-lora', 'train.schedule.headSamples=2000', 'trainers.engine=tensorflow'];
+  const [{ job, plan }, { plan: whole }] = [await prepare(20_000, ...part), await prepare(20_000)];
+  const [head, lora, fallback] = plan.stages;
+  assert.deepEqual([head?.sampleLimit?.train, head?.sampleLimit?.validation, plan.samples.train], [2000, 8, 20_000]);
+  const batch = job.data.shards * Number(job.stages[0]?.microBatch);
+  assert.deepEqual(
+    [head?.stepsPerEpoch, fallback?.stepsPerEpoch],
+    [2000, 20_000].map((clips) => Math.ceil(clips / batch)),
+  );
+  assert.equal(lora?.steps, whole.stages[1]?.steps);
+  assert.deepEqual(
+    plan.stages.map(({ metric }) => metric),
+    ['loss', 'accuracy', 'loss'],
+  );
+  const [partSeconds = 0, , allSeconds = 0] = plan.usualTimes?.stages.map(({ passSeconds }) => passSeconds) ?? [];
+  assert.equal(Math.round((allSeconds / partSeconds) * 2008), plan.samples.train + plan.samples.validation);
+});
+
 it('no rule changes a value that another rule of the recipe has set', async () => {
   const names = new Set(videoRules.map(({ name }) => name));
   const { trace = [] } = await prepare(20_000);

@@ -82,7 +82,8 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
       return oneLine(`previous task before training: ${previousTaskText(event.oldTask)}`);
     case 'stageStarted': {
       const limits = `${plural(event.epochsMax, 'epoch')}, ${plural(event.stepsMax, 'step')}`;
-      return oneLine(`${stageText(event, run)}: at most ${limits}`, 'bold');
+      const part = event.trainSamples === undefined ? '' : `, on ${plural(event.trainSamples, 'sample')}`;
+      return oneLine(`${stageText(event, run)}: at most ${limits}${part}`, 'bold');
     }
     case 'stageReused':
       return reusedText(event, run);

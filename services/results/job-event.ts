@@ -156,6 +156,8 @@ export type LogEntry =
       readonly stepsMax: number;
       /** The validation metric that decides which epoch is best; absent in events of earlier versions. */
       readonly metric?: string;
+      /** The number of training samples. Set for a head stage on a part of the data, and for `full-head`. */
+      readonly trainSamples?: number;
     }
   /** A stage was taken from the cache instead of being trained. */
   | {

@@ -171,6 +171,8 @@ export interface PretrainedFiles {
 
 export interface StageReport {
   readonly name: string;
+  /** The number of training samples. Set for a head stage on a part of the data, and for `full-head`. */
+  readonly trainSamples?: number;
   readonly steps: number;
   readonly epochs: number;
   /** Why the stage ended. */

@@ -29,6 +29,10 @@ export interface ResolvedStage {
   readonly mayRestart?: true;
   /** Set if each epoch is divided into intervals, between which at most this many fixed samples are validated (ADR 48). */
   readonly subsetValidation?: { readonly intervals: number; readonly samples: number };
+  /** Set if the stage trains and validates on a part of the data (ADR 50). */
+  readonly sampleLimit?: SampleLimit;
+  /** Set for a last stage that runs only if the stage before it is rolled back (ADR 50). */
+  readonly isFallback?: true;
   /** Strength α of L2-SP, α/2·‖w−w₀‖² with w₀ the pretrained value; 0 = off. */
   readonly l2sp: number;
   readonly microBatch: number;
@@ -55,6 +59,12 @@ export interface ResolvedStage {
   readonly boundary?: StageBoundary;
   /** The layers whose outputs a GPU keeps as activation checkpoints. It recomputes the layers before the last of them. */
   readonly checkpoints?: readonly string[];
+}
+
+/** The maximum number of samples that a stage reads from each split. */
+export interface SampleLimit {
+  readonly train: number;
+  readonly validation: number;
 }
 
 /** A cache boundary that several stages share (ADR 41). The frozen layers after it run in every step. */
@@ -95,5 +105,23 @@ export type LearningRateSchedule = 'constant' | 'cosine' | 'linear' | 'oneCycle'
 
 /** Whether a stage is the video recipe's head. The job file's epochs and adaptive learning rate do not apply to it. */
 export function isRecipeHead(stages: readonly ResolvedStage[], index: number): boolean {
-  return stages[index + 1]?.mayRestart === true;
+  return stages[index + 1]?.mayRestart === true || stages[index]?.isFallback === true;
+}
+
+/** The stages that run if none is rolled back. They keep their indices. */
+export function regularStages<Stage extends Pick<ResolvedStage, 'isFallback'>>(stages: readonly Stage[]): Stage[] {
+  return stages.filter(({ isFallback }) => !isFallback);
+}
+
+/** The sample counts of a job's splits, reduced to those that a stage reads. */
+export function stageSamples<Counts extends SampleLimit>(
+  counts: Counts,
+  { sampleLimit }: Pick<ResolvedStage, 'sampleLimit'> = {},
+): Counts {
+  if (!sampleLimit) return counts;
+  const [train, validation] = [
+    Math.min(counts.train, sampleLimit.train),
+    Math.min(counts.validation, sampleLimit.validation),
+  ];
+  return { ...counts, train, validation };
 }

@@ -21,6 +21,7 @@ const purposes = {
   devices: 15,
   subsets: 16,
   restarts: 17,
+  fallback: 18,
 } as const;
 
 export type Purpose = keyof typeof purposes;

@@ -130,7 +130,9 @@ export function scenarioOf(seed: number): Scenario {
     preparing: [0, chance.pick([10, 300, 3000])],
   };
   const paced = chance.happens(0.2) ? withLongSteps(drawn) : drawn;
-  return withPolicyFaults(withBadNodes(withIdling(withMesh(withSharing(withRestarts(withSubsets(paced)))))));
+  return withPolicyFaults(
+    withBadNodes(withIdling(withMesh(withSharing(withFallback(withRestarts(withSubsets(paced))))))),
+  );
 }
 
 /** Validates later stages within their epochs. Some of them are harmful. */
@@ -156,6 +158,18 @@ function withRestarts(drawn: Scenario): Scenario {
       ? stage
       : { ...stage, ...judged, rateCheck: { initialSteps: everySteps, everySteps, withinSteps, learningRate: 0.01 } };
   });
+  return { ...drawn, plan: { ...drawn.plan, stages } };
+}
+
+/** Limits the first of three stages to a part of the data, and trains the last only if the second is rolled back. */
+function withFallback(drawn: Scenario): Scenario {
+  const [head, second, last] = drawn.plan.stages;
+  if (!head || !second?.onWorse || !last || !seededRandom(drawn.seed, 'fallback').happens(0.5)) return drawn;
+  const stages: StagePlan[] = [
+    { ...head, sampleLimit: { train: 100, validation: 30, validationParts: 2 } },
+    second,
+    { ...last, isFallback: true },
+  ];
   return { ...drawn, plan: { ...drawn.plan, stages } };
 }
 

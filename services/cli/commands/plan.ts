@@ -318,6 +318,10 @@ function printedStage(stage: StageSummary, { index, trainers, noun }: StageConte
     layers.length > shownLayers.length ? [`… ${plural(layers.length - shownLayers.length, 'earlier layer')}`] : [];
   return [
     `${index + 1}. ${stage.name}  trains ${stage.select.join(', ')}`,
+    ...(stage.isFallback ? [row('runs', 'only if the stage before it is rolled back; the estimates exclude it')] : []),
+    ...(stage.samples
+      ? [row('samples', `${stage.samples.train} for training, ${stage.samples.validation} for validation`)]
+      : []),
     ...(stage.ranked ? [row('blocks', rankedText(stage.ranked))] : []),
     row('parameters', parametersText(stage)),
     row(

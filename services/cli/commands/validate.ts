@@ -8,6 +8,7 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { regularStages } from '@thaw/schedule/resolved-stage.ts';
 import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
 import { nounOf } from '@thaw/tasks/tasks.ts';
 import { addFieldOptions, type FieldOptions, fieldOverrides } from '@thaw/terminal/command/options.ts';
@@ -82,7 +83,7 @@ function syntaxSummary({ job: { metadata, spec } }: ParsedJob): Summary {
 function fullSummary({ job, jobDigest, plan, manifest }: PreparedJob): Summary {
   const { samples, stages, reading, warnings = [] } = plan;
   const { classes } = manifest;
-  const names = stages.map(({ name }) => name);
+  const names = regularStages(stages).map(({ name }) => name);
   const classSamples = classCounts(manifest);
   return {
     name: job.name,

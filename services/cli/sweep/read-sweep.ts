@@ -9,6 +9,7 @@ import { parseJobFile } from '@thaw/job/parse.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds } from '@thaw/plan/trainer-needs.ts';
+import { regularStages } from '@thaw/schedule/resolved-stage.ts';
 import type { SweepShape } from '@thaw/sweep/cost.ts';
 import { isSweep, namedJob, type ParsedSweep } from '@thaw/sweep/parse-sweep.ts';
 import { sweepKind } from '@thaw/sweep/schema.ts';
@@ -66,7 +67,7 @@ export function prepareSweep(
     const { processors, memoryBytes } = trainerNeeds(prepared);
     return {
       facts: stageFactsOf(prepared),
-      epochs: stages.map(epochsOf),
+      epochs: regularStages(stages).map(epochsOf),
       metric: prepared.job.output.metric,
       // Concurrent trials would use the same GPUs, because each one starts at device 0.
       ...(prepared.job.trainers.gpus === 0 && { needs: { trainers: replicas, processors, memoryBytes } }),
@@ -80,7 +81,9 @@ export function prepareSweep(
 function stageFactsOf({ plan, graph, modelDigest }: PreparedJob): string[] {
   const { facts, dataDigest, stages } = plan;
   const jobKey = digestOfJson({ facts, dataDigest, graph, modelDigest });
-  return stages.map((_, stage) => digestOfJson([jobKey, ...stages.slice(0, stage + 1).map((one) => one.facts)]));
+  return regularStages(stages).map((_, stage) =>
+    digestOfJson([jobKey, ...stages.slice(0, stage + 1).map((one) => one.facts)]),
+  );
 }
 
 /** Reads a job file as a sweep over its folds. Throws JobInvalid if the job cannot be split into that many. */

@@ -123,6 +123,8 @@ export function trialProgress(events: readonly JobEvent[], { sharedStages, metri
   let stages = Number.POSITIVE_INFINITY;
   for (const event of events) {
     if (event.kind === 'jobStarted') stages = event.stages.length;
+    // A fallback stage is not among those that the job starts with.
+    if (event.kind === 'stageStarted') stages = Math.max(stages, event.stage + 1);
     if (event.kind === 'stageEnded' || event.kind === 'stageReused') ended.add(event.stage);
     if (event.kind === 'stageReused' || event.kind === 'stageContinued') {
       for (let back = 0; back < event.epochs; back++) done.set(event.lastEpoch - back, event.stage);
@@ -135,5 +137,5 @@ export function trialProgress(events: readonly JobEvent[], { sharedStages, metri
   }
   const counted = [...validatedEpochs.values()].filter(({ stage }) => stage >= sharedStages);
   const epochs = [...done.values()].filter((stage) => stage >= sharedStages).length;
-  return progressOf({ judged: counted, epochs, isTrained: ended.size === stages, metric });
+  return progressOf({ judged: counted, epochs, isTrained: ended.size >= stages, metric });
 }

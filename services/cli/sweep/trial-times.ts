@@ -30,8 +30,9 @@ function stageTimes(prepared: PreparedJob): StageTimes[] {
   const data = split.kind === 'hash' && split.fold ? source : plan.dataDigest;
   const featureKey = { modelDigest, data, input: job.model.preprocessing, augment, views };
   const cuts = widestCuts(graph, job.stages);
-  return prepared.stages.map(({ partition, plan: stagePlan }, index) => {
-    const rows = prefixComputes(partition) ? cachedSamples(prepared, viewsUsed(prepared, stagePlan)) : 0;
+  const regular = prepared.stages.filter(({ stage }) => !stage.isFallback);
+  return regular.map(({ stage, partition, plan: stagePlan }, index) => {
+    const rows = prefixComputes(partition) ? cachedSamples(prepared, viewsUsed(prepared, stagePlan), stage) : 0;
     // Features after a previously trained layer depend on all earlier stages.
     const isTrained = cuts.slice(0, index).some(({ trained }) => partition.prefix.some((path) => trained.has(path)));
     const before = isTrained ? plan.stages.slice(0, index).map(({ facts }) => facts) : [];

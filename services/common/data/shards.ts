@@ -4,24 +4,29 @@
 import type { Column, NumberColumn } from './columns.ts';
 import { hashOrder } from './hash-order.ts';
 import type { DataManifest, SampleColumns } from './manifest.ts';
+import { stratifiedPart } from './stratified-part.ts';
 
-/** Returns the training set rows of each shard. */
+/** Returns the training set rows of each shard. With `samplesMax`, the shards divide a stratified part of the set. */
 export function shardTrainSet(
   { classes, sets }: Pick<DataManifest, 'classes' | 'sets'>,
   shards: number,
+  samplesMax = Number.POSITIVE_INFINITY,
 ): Uint32Array[] {
   const { ids, labels, regions, timeRanges } = sets.train;
   if (regions && timeRanges) return shardByFile(sets.train, shards);
-  const assigned = Array.from({ length: shards }, (_, shard) => new Uint32Array(shardSize(ids.length, shards, shard)));
+  const ordered = new Uint32Array(ids.length);
   let next = 0;
   for (const rows of rowsByClass(labels, classes.length)) {
-    for (const row of byHash(rows, ids)) {
-      const shard = next % shards;
-      (assigned[shard] as Uint32Array)[Math.floor(next / shards)] = row;
-      next += 1;
-    }
+    ordered.set(byHash(rows, ids), next);
+    next += rows.length;
   }
-  return assigned;
+  const part = stratifiedPart(ordered, { ...sets.train, classes: classes.length, size: samplesMax });
+  return Array.from({ length: shards }, (_, shard) =>
+    Uint32Array.from(
+      { length: shardSize(part.length, shards, shard) },
+      (_row, i) => part[i * shards + shard] as number,
+    ),
+  );
 }
 
 /**

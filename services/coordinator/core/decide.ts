@@ -3,6 +3,7 @@
 // persists the state before it runs the effects.
 
 import { assertNever, boundedText } from '@thaw/common/errors/thaw-error.ts';
+import { regularStages } from '@thaw/schedule/resolved-stage.ts';
 import { onBestStored } from './checkpoints/best-stored.ts';
 import { onCheckpointStored, onCheckpointTaken, requestCheckpoint } from './checkpoints/checkpoints.ts';
 import { isAllStored, onStop } from './checkpoints/stopping.ts';
@@ -134,7 +135,7 @@ function onStarted(state: JobState, now: number): Decision {
       jobDigest,
       trainers: replicas,
       shards,
-      stages: stages.map((stage) => stage.name),
+      stages: regularStages(stages).map((stage) => stage.name),
       ...(classSizes && { classes: classSizes }),
       ...(reading && { reading }),
       ...(costNote && { costNote }),

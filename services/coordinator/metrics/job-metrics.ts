@@ -5,6 +5,7 @@ import { epochsOf, totalSteps } from '@thaw/job/job-plan.ts';
 import { activities } from '@thaw/results/activities.ts';
 import { phases } from '@thaw/results/phase.ts';
 import type { Registry } from 'prom-client';
+import { dueStages } from '../core/state/accepted-stages.ts';
 import type { Coordinator } from '../runtime/coordinator.ts';
 
 export function jobMetrics(registry: Registry, coordinator: Coordinator): void {
@@ -41,7 +42,7 @@ function positionMetrics(registry: Registry, coordinator: Coordinator): void {
       return stage && stage.endedAt === null ? [[{ stage: state().plan.stages[stage.stage]?.name ?? '' }, 1]] : [];
     },
   });
-  gauge('thaw_coordinator_stages', 'Number of stages.', () => state().plan.stages.length);
+  gauge('thaw_coordinator_stages', 'Number of stages.', () => dueStages(state()).length);
   gauge('thaw_coordinator_stages_reused', 'Stages reused from the stage cache.', () => {
     return state().stages.filter(({ reused }) => reused !== null).length;
   });
@@ -52,7 +53,9 @@ function positionMetrics(registry: Registry, coordinator: Coordinator): void {
     return stage ? epochsOf(stage) : 0;
   });
   gauge('thaw_coordinator_step', 'Latest step reported by any trainer.', () => Number(progress()?.step ?? 0));
-  gauge('thaw_coordinator_steps_max', 'Maximum number of steps of the job.', () => totalSteps(state().plan));
+  gauge('thaw_coordinator_steps_max', 'Maximum number of steps of the job.', () =>
+    totalSteps({ stages: dueStages(state()) }),
+  );
   gauge(
     'thaw_coordinator_features_ratio',
     'Progress of feature extraction by the frozen layers, 0..1; 1 between passes.',

@@ -5,7 +5,9 @@ import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
 import { version } from '@thaw/common/system/version.ts';
+import { groupedText } from '@thaw/common/text/number-text.ts';
 import { fallbackWarning } from '@thaw/job/compilation.ts';
+import { describedSamples } from '@thaw/job/job-plan.ts';
 import type { CalibratedReport, PreviousTaskReport, Report, StageReport, TestReport } from '@thaw/results/report.ts';
 import { type TestedFold, testedFoldVersion } from '@thaw/results/tested-fold.ts';
 import { calibrationMetrics, calibrationOf } from '@thaw/tasks/objectives/classification/calibration-and-mistakes.ts';
@@ -48,7 +50,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
   } = facts;
   const [ranking, serving] = [rankingOf(state), servingOf(state)];
   const fallback = state.compilation && fallbackWarning(state.compilation);
-  const warnings = fallback ? [...(plan.warnings ?? []), fallback] : plan.warnings;
+  const warnings = [...(plan.warnings ?? []), ...(fallback ? [fallback] : []), ...partialHeadWarnings(state)];
   return {
     version: 1,
     thawVersion: version,
@@ -63,7 +65,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
     ...(plan.corrections && { corrections: plan.corrections }),
     ...(state.compilation && { compilation: state.compilation }),
     ...(plan.reading && { reading: plan.reading }),
-    ...(warnings && { warnings }),
+    ...(warnings.length > 0 && { warnings }),
     trainers: generation.members.map(({ name }) => name).sort(),
     shards: plan.shards,
     generations: generation.number,
@@ -87,6 +89,14 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
   };
 }
 
+/** `--finish` trains nothing more, so it can export a head that has seen only a part of the data. */
+function partialHeadWarnings({ plan, test }: JobState): string[] {
+  const limit = test && plan.stages[test.stage]?.sampleLimit;
+  if (!limit) return [];
+  const part = `${groupedText(limit.train)} of ${groupedText(plan.samples.train)} training samples`;
+  return [`the run was finished early, so the exported head was trained on only ${part}`];
+}
+
 function resumesOf({ resumed: { times, stepsRedone } }: JobState): Pick<Report, 'resumes'> {
   return times > 0 ? { resumes: { times, stepsRedone } } : {};
 }
@@ -105,6 +115,7 @@ function stageReport(state: JobState, stage: StageRecord): StageReport {
   const gain = stageGain(state, stage);
   return {
     name,
+    ...describedSamples(state.plan, state.plan.stages[stage.stage]),
     steps: stage.steps,
     epochs: stage.epochsDone,
     ended: stage.ended ?? '',

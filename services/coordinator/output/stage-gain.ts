@@ -13,7 +13,9 @@ export function stageGain({ plan, stages }: JobState, stage: StageRecord): Stage
   const value = bestValue(stage, metric);
   if (value === undefined) return null;
   const accepted = stages.findLast((earlier) => earlier.stage < stage.stage && !earlier.rolledBack);
-  const before = stage.start?.[metric] ?? (accepted && bestValue(accepted, metric));
+  // A stage with a sample limit has validated fewer samples. The stage after it has measured the same weights on all.
+  const start = plan.stages[stage.stage]?.isFallback ? stages[stage.stage - 1]?.start : stage.start;
+  const before = start?.[metric] ?? (accepted && bestValue(accepted, metric));
   return { metric, value, change: before === undefined ? null : value - before };
 }
 

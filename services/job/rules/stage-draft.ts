@@ -39,6 +39,10 @@ export function defaultLearningRate({ usualRate = 1e-3 }: Pick<StageFacts, 'usua
   return usualRate;
 }
 
+export function usesSgd({ optimizer: { kind } }: ScheduleFacts): boolean {
+  return kind === 'sgd' || kind === 'momentum';
+}
+
 /** Builds a rule's `apply` from the changes to one stage. */
 export function eachStage(
   change: (stage: ResolvedStage, facts: ScheduleFacts, index: number) => Partial<ResolvedStage> | null,

@@ -6,6 +6,7 @@ import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { labelRulesOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { baseShards } from '../schema/data.ts';
 import { defaultEpochs, defaultPreset } from '../schema/train.ts';
+import { boundedHead } from './bounded-head.ts';
 import { fewClipsRate } from './earlier-video-recipe.ts';
 import { fineTuningStage, nerStage } from './fine-tuning-stage.ts';
 import { largeDatasetRules } from './large-dataset.ts';
@@ -113,7 +114,7 @@ const generalRules: readonly StageRule[] = [
   loraHeadRate,
   fewClipsRate,
 ];
-const videoStageRules: readonly StageRule[] = [videoLoraStage, subsetValidation];
+const videoStageRules: readonly StageRule[] = [videoLoraStage, boundedHead, subsetValidation];
 
 export const stageRules = [...generalRules, ...videoStageRules];
 

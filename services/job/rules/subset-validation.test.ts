@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { regularStages } from '@thaw/schedule/resolved-stage.ts';
 import { parseJobFile } from '../parse.ts';
 import { resolveStages } from '../resolve.ts';
 
@@ -15,7 +16,7 @@ for (const [clips, field, intervals] of [
     const { spec } = parseJobFile(text, 'job.yaml', ['train.schedule.preset=lp-lora', field]).job;
     const stages = resolveStages(spec, { blocks: 24, labels: { names: ['a', 'b'], values: new Uint32Array(clips) } });
     assert.deepEqual(
-      stages.map(({ subsetValidation }) => subsetValidation?.intervals),
+      regularStages(stages).map(({ subsetValidation }) => subsetValidation?.intervals),
       [undefined, intervals],
     );
   });

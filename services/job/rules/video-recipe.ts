@@ -16,12 +16,13 @@ import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { JobFacts } from '../job-facts.ts';
 import type { JobSpec } from '../schema/job.ts';
 import { presetOf } from '../schema/train.ts';
+import { withHeadSamples } from './bounded-head.ts';
 import { hasClips } from './input-rules.ts';
 import { adapterRounds, epochSteps } from './large-dataset.ts';
 import { allowsLinearProbe, probeLearningRate } from './linear-probe.ts';
 import { attentionLayers, hasLoraPreset, loraLayers, loraMetric, loraMicroBatch, loraRank } from './lora-preset.ts';
 import { isInVersion, type Rule, type RuleContext } from './rule.ts';
-import { defaultLearningRate, resolveStage, type ScheduleFacts, type StageRule } from './stage-draft.ts';
+import { defaultLearningRate, resolveStage, type ScheduleFacts, type StageRule, usesSgd } from './stage-draft.ts';
 
 /** The job file, and the choices that it has no fields for. */
 export type Recipe = JobSpec & Pick<JobFacts, 'search' | 'adaptedBlocks'> & Pick<ResolvedSamples, 'augment'>;
@@ -208,7 +209,7 @@ function loraStageOf(facts: ScheduleFacts): ResolvedStage {
 /** The factor is that of the default rate, so the job file's rate moves the head's too. */
 function headRateFactor(facts: ScheduleFacts): number {
   if (usesSgd(facts)) return 1;
-  const { probeWidth, stepsPerEpoch } = facts;
+  const { probeWidth, stepsPerEpoch } = withHeadSamples(facts);
   const headRate = probeWidth ? probeLearningRate(probeWidth, stepsPerEpoch) : defaultLearningRate(facts);
   return Number(Math.min(1, (headRateMultiple * headRate) / peakLearningRate).toPrecision(2));
 }
@@ -224,7 +225,7 @@ export function headStageFacts(facts: ScheduleFacts): ScheduleFacts {
   const preset = 'linear-probe';
   const train = { ...fields, schedule: { preset }, ...(usesSgd(facts) && { optimizer }) } as const;
   const learningRate = usesSgd(facts) ? facts.learningRate : defaultLearningRate(facts);
-  return { ...facts, spec: { ...facts.spec, model, train }, preset, learningRate };
+  return { ...withHeadSamples(facts), spec: { ...facts.spec, model, train }, preset, learningRate };
 }
 
 export function hasVideoLora(spec: JobSpec): boolean {
@@ -234,10 +235,6 @@ export function hasVideoLora(spec: JobSpec): boolean {
 /** Whether this file's LoRA stage applies, instead of the general one of lora-preset.ts. */
 export function hasVideoRecipe(spec: JobSpec): boolean {
   return hasVideoLora(spec) && isInVersion(videoLoraStage, spec);
-}
-
-function usesSgd({ optimizer: { kind } }: ScheduleFacts): boolean {
-  return kind === 'sgd' || kind === 'momentum';
 }
 
 /** False for a backbone that is narrower than the rank, or that has a layer without a gradient. */

@@ -93,6 +93,10 @@ export const scheduleSchema = z
     epochs: count(
       'Maximum epochs per stage of the preset or the default schedule. In a video job with lp-lora, it applies only to the LoRA stage, as does the learning rate of an optimizer other than SGD.',
     ).optional(),
+    headSamples: count(
+      'Video jobs with preset: lp-lora only: the maximum number of training clips of the head stage. Default: 20,000, ' +
+        'or 50 per class if that is more, in a dataset with at least twice as many.',
+    ).optional(),
     stages: z.array(stageSchema).min(1).max(64).optional().describe('The stages, in order.'),
   })
   .describe(

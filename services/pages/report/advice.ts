@@ -139,9 +139,9 @@ function trainsOnlyHead({ select }: ResolvedStage): boolean {
   return select.every((pattern) => pattern.startsWith('head/'));
 }
 
-/** Explains the first of the final stages that were rolled back. */
-function rollbackAdvice({ job, last, best, classes }: Finished, { stages }: RunMetrics): Advice | null {
-  const undone = stages[stages.lastIndexOf(last) + 1];
+/** Explains the first of the final stages that were rolled back, or the one that a fallback has replaced. */
+function rollbackAdvice({ job, stage, last, best, classes }: Finished, { stages }: RunMetrics): Advice | null {
+  const undone = stages[stages.lastIndexOf(last) + (stage.isFallback ? -1 : 1)];
   if (!undone || isPerfectScore(best.validation)) return null;
   const found = `stage "${undone.name}" was rolled back because it`;
   if (undone.rolledBack?.drop !== undefined)

@@ -10,7 +10,7 @@ import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
-import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { type ResolvedStage, regularStages } from '@thaw/schedule/resolved-stage.ts';
 import { hasFixedPositions } from '../cache/block-positions.ts';
 import type { LoadBlock } from '../cache/input-level.ts';
 import { labelsOf } from '../data/labels.ts';
@@ -43,7 +43,8 @@ export async function tryJob(context: JobContext, mode: CompileMode, loadBlock: 
 export async function tryStages(planned: JobModel, loadBlock: LoadBlock): Promise<Quantity[]> {
   const { job, graph } = planned.context;
   const quantities: Quantity[] = [];
-  for (const stage of job.stages) {
+  // A fallback stage runs the first stage's programs.
+  for (const stage of regularStages(job.stages)) {
     const found = await tryStage(stageModel(planned, stage), withEveryBlock(stage, graph), loadBlock);
     quantities.push(...found.map((one) => ({ ...one, name: `stage "${stage.name}", ${one.name}` })));
   }

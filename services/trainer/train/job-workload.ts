@@ -71,7 +71,8 @@ export function jobWorkload(parts: JobParts): Workload {
     },
     async openPass(assignment, { chunks, searchStep }) {
       const work = inStage(assignment);
-      if (!searchStep) return jobExtractor(work, { chunks, refs: passRefs(work), features: work.runtime.features });
+      if (!searchStep)
+        return jobExtractor(work, { chunks, refs: passRefs(work, parts.context), features: work.runtime.features });
       const pause = () => yieldAndCheck(link, assignment.revision);
       const depths = parts.features.openSearch({ checkCanceled: pause, onFull: () => undefined });
       if (searchStep === 'scores') return headScorer({ ...work, depths, pause });

@@ -5,6 +5,7 @@
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import type { TrialStanding__Output } from '@thaw/proto/gen/thaw/v1/TrialStanding.ts';
 import { progressOf } from '@thaw/sweep/trial-progress.ts';
+import { dueStages } from '../state/accepted-stages.ts';
 import type { JobState, Paused } from '../state/state.ts';
 
 /** Whether the run has reached its pause point, between two epochs or after the last one. */
@@ -15,7 +16,7 @@ export function isPauseDue({ plan, stages }: Pick<JobState, 'plan' | 'stages'>):
 }
 
 function isTrained({ plan, stages }: Pick<JobState, 'plan' | 'stages'>): boolean {
-  return stages.length === plan.stages.length && stages.at(-1)?.ended != null;
+  return stages.length === dueStages({ plan, stages }).length && stages.at(-1)?.ended != null;
 }
 
 function epochsFrom(stages: JobState['stages'], { stage: first }: PausePoint): number {

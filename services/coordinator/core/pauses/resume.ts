@@ -7,6 +7,7 @@ import { assignChunks } from '../extraction/chunks.ts';
 import { wantedNow } from '../membership/choose-members.ts';
 import { resumedCompilation } from '../membership/compilation.ts';
 import { badSamplesOf } from '../stages/bad-samples.ts';
+import { dueStages } from '../state/accepted-stages.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
 import { initialState } from '../state/initial-state.ts';
@@ -75,7 +76,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
     trainers: wantedNow(restored),
     stepsRedone,
     stages: stagesOf(restored),
-    stagesTotal: plan.stages.length,
+    stagesTotal: dueStages(restored).length,
     stage: restored.cursor.stage,
     epoch: restored.cursor.epoch,
     epochInStage: restored.cursor.epochInStage,

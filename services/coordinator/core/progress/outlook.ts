@@ -7,6 +7,7 @@ import type { Bottleneck, Operation } from '@thaw/results/outlook.ts';
 import { shardsPerTrainer } from '@thaw/schedule/step-time.ts';
 import { isPassDue } from '../membership/group-size.ts';
 import type { ScalingLimits } from '../membership/scale-advice.ts';
+import { dueStages } from '../state/accepted-stages.ts';
 import type { JobState } from '../state/state.ts';
 import { type Forecast, noProgress } from './forecast.ts';
 import type { Pace } from './pace.ts';
@@ -76,7 +77,9 @@ function samplesOf(state: JobState, { position }: Forecast) {
       extractedSamples,
     );
   }
-  const left = stepsLeft(plan, cursor.stage, stepShare).map((steps, stage) => steps * samplesPerStep(plan, stage));
+  const left = stepsLeft({ stages: dueStages(state) }, cursor.stage, stepShare).map(
+    (steps, stage) => steps * samplesPerStep(plan, stage),
+  );
   const samplesDone = Math.max(highest.trainedSamples, position.trainedSamples);
   const samplesPlanned = Math.max(samplesDone, Math.round(position.trainedSamples + sumOf(left)));
   return { action: 'trained', samplesDone, samplesPlanned };

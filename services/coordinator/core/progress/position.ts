@@ -6,9 +6,11 @@ import { sumOf } from '@thaw/common/data/sum.ts';
 import { type JobPlan, totalSteps } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { Operation } from '@thaw/results/outlook.ts';
+import { stageSamples } from '@thaw/schedule/resolved-stage.ts';
 import { countUnfinished } from '../extraction/chunks.ts';
 import { passChunks, searchStepOf } from '../extraction/head-search.ts';
 import { isPassDue } from '../membership/group-size.ts';
+import { dueStages } from '../state/accepted-stages.ts';
 import { isDone, type JobState } from '../state/state.ts';
 
 type Beats = readonly Heartbeat__Output[];
@@ -43,7 +45,7 @@ export function positionOf(state: JobState, beats: Beats): Position {
     operation,
     ...extraction(state, beats),
     step,
-    stepShare: isTrained ? 1 : Math.min(1, (stepsBefore + stepsInStage) / totalSteps(plan)),
+    stepShare: isTrained ? 1 : Math.min(1, (stepsBefore + stepsInStage) / totalSteps({ stages: dueStages(state) })),
     trainedSamples: Math.round(sumOf(trained)),
     trainedByStage: trained,
     tested: testedShare(state, beats),
@@ -78,7 +80,9 @@ export function isFilling({ phase, done, total }: Heartbeat__Output): boolean {
 /** The pass counts stored chunks, so its share does not depend on the trainers. */
 function extraction(state: JobState, beats: Beats): Pick<Position, 'extracted' | 'extractedSamples'> {
   const { plan, stages, directive } = state;
-  const extractedSamples = sumOf(splitNames.map((split) => (plan.windows ?? plan.samples)[split]));
+  const part = plan.stages[state.cursor.stage]?.sampleLimit;
+  const counts = part ? { ...part, test: 0 } : (plan.windows ?? plan.samples);
+  const extractedSamples = sumOf(splitNames.map((split) => counts[split]));
   if (isDone(state) || (directive?.work.kind === 'evaluate' && stages.length > 0))
     return { extracted: 1, extractedSamples };
   if (isPassDue(state)) return { extracted: passShare(state, extractedSamples), extractedSamples };
@@ -95,7 +99,7 @@ function extraction(state: JobState, beats: Beats): Pick<Position, 'extracted' |
 /** The samples of a head search count as the first ones of the pass. */
 function passShare(state: JobState, samples: number): number {
   const { plan, chunks } = state;
-  const searched = plan.headSearch ? plan.headSearch.samples / samples : 0;
+  const searched = plan.headSearch ? Math.min(1, plan.headSearch.samples / samples) : 0;
   const stored = chunks ? 1 - countUnfinished(chunks) / passChunks(state) : 0;
   const step = searchStepOf(state);
   if (step === null) return Math.max(searched, stored);
@@ -118,7 +122,7 @@ export function evaluating({ directive }: JobState, beats: Beats): Beats {
 }
 
 export function samplesPerStep({ samples, stages }: JobPlan, stage: number): number {
-  return samples.train / (stages[stage]?.stepsPerEpoch ?? 1);
+  return stageSamples(samples, stages[stage]).train / (stages[stage]?.stepsPerEpoch ?? 1);
 }
 
 /** The last step that any trainer has applied, within the current directive. */

@@ -5,6 +5,7 @@
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { type EstimatedTimes, epochsOf, type JobPlan, type StagePlan, totalSteps } from '@thaw/job/job-plan.ts';
 import { computeSeconds, extrapolateStep } from '@thaw/schedule/step-time.ts';
+import { dueStages } from '../state/accepted-stages.ts';
 import type { StageRecord } from '../state/stage-record.ts';
 import type { JobState } from '../state/state.ts';
 import { likelySteps, type StepsOf } from './likely-end.ts';
@@ -87,7 +88,7 @@ export function partTimes(state: TimedState, measured: Measurements, stepsOf: St
     features: Math.max(slowdown * passSeconds, current === 0 ? (times.inputSeconds ?? 0) : 0) / trainers,
     test: shared(testSeconds),
     export: times.exportSeconds ?? 0,
-    stages: stepsLeft(plan, current, measured.stepShare).map(stageTime),
+    stages: stepsLeft({ stages: dueStages(state) }, current, measured.stepShare).map(stageTime),
   };
 }
 

@@ -11,7 +11,7 @@ import { namedMetricsIn } from '@thaw/results/metric-text.ts';
 import { wantedNow } from '../membership/choose-members.ts';
 import { usableTrainers } from '../membership/group-size.ts';
 import { scoreAtPause } from '../pauses/pause-point.ts';
-import { servingOf } from '../state/accepted-stages.ts';
+import { dueStages, servingOf } from '../state/accepted-stages.ts';
 import { isDone, type JobState } from '../state/state.ts';
 import { advanceProgress, forecast, phaseSecondsLeft } from './forecast.ts';
 import { jobOutlook, type Observations } from './outlook.ts';
@@ -84,7 +84,7 @@ export function jobProgress(
   const { unit, ofSample } = plan.pace ?? { unit: 'samples', ofSample: 1 };
   return {
     stage: cursor.stage,
-    stages: plan.stages.length,
+    stages: dueStages(state).length,
     stageName: stagePlan?.name ?? '',
     epochInStage: cursor.epochInStage,
     epochsInStage: stagePlan ? epochsOf(stagePlan) : 0,

@@ -3,6 +3,7 @@
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { epochsOf, type StagePlan } from '@thaw/job/job-plan.ts';
+import { dueStages } from '../state/accepted-stages.ts';
 import { record } from '../state/event-log.ts';
 import { needsRanking } from '../state/ranking.ts';
 import { epochsKey, inputAfter, inputOf, stageKey } from '../state/stage-key.ts';
@@ -18,7 +19,7 @@ export function nextEpochsKey(
   const stage = results.length;
   const state = { plan, engine, stages: results.map(({ record: trained }) => trained) };
   // The cache does not store a stage's initial state, which a rollback would need.
-  if (stage === plan.stages.length || plan.retention || needsRanking(state, stage)) return null;
+  if (stage === dueStages(state).length || plan.retention || needsRanking(state, stage)) return null;
   return epochsKey(state, stage, inputOf(results));
 }
 

@@ -7,7 +7,7 @@
 import { assignParts } from '@thaw/common/data/evaluation-parts.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
-import { epochsOf, type StagePlan, stepsInEpoch } from '@thaw/job/job-plan.ts';
+import { describedSamples, epochsOf, type StagePlan, stepsInEpoch } from '@thaw/job/job-plan.ts';
 import type { Ranking, RolledBack } from '@thaw/tasks/evaluation/measurements.ts';
 import { temperatureGrid } from '@thaw/tasks/objectives/classification/temperature.ts';
 import { withSchedule } from '../checkpoints/checkpoints.ts';
@@ -21,7 +21,7 @@ import { isPassDue } from '../membership/group-size.ts';
 import { isPauseDue } from '../pauses/pause-point.ts';
 import { pauseHere } from '../pauses/suspending.ts';
 import { epochStart } from '../progress/position.ts';
-import { chosenEpoch, chosenWeights, entryOf, lastAcceptedStage } from '../state/accepted-stages.ts';
+import { chosenEpoch, chosenWeights, dueStages, entryOf, lastAcceptedStage } from '../state/accepted-stages.ts';
 import { holdsBest, isBestKeptForTest, unstoredBestEpoch } from '../state/best-epoch.ts';
 import { cacheStage } from '../state/cached-stage.ts';
 import { record } from '../state/event-log.ts';
@@ -110,7 +110,7 @@ export function enterNextStage(state: JobState, now: number): Decision {
   if (isFinishDue(state)) return afterLastStage(state, now);
   const next = state.stages.length;
   if (needsRanking(state, next)) return measureBlocks(state);
-  return next < state.plan.stages.length ? enterStage(state, now, next) : afterLastStage(state, now);
+  return next < dueStages(state).length ? enterStage(state, now, next) : afterLastStage(state, now);
 }
 
 function enterStage(state: JobState, now: number, stage: number): Decision {
@@ -143,6 +143,7 @@ function enterStage(state: JobState, now: number, stage: number): Decision {
     epochsMax: epochsOf(plan),
     stepsMax: plan.steps,
     metric: plan.metric,
+    ...describedSamples(state.plan, plan),
   });
   const restoreDigest = initialDigest(state, entry);
   const epoch = previous ? state.cursor.epoch + 1 : 0;
@@ -241,7 +242,10 @@ export function directTraining(state: JobState, train: TrainWork): Decision {
 }
 
 export function evaluateEpoch(state: JobState): Decision {
-  return evaluate({ ...state, phase: 'Evaluating', reason: 'validating' }, { split: 'validation', restoreDigest: '' });
+  const { sampleLimit } = stagePlan(state, state.cursor.stage);
+  const part = sampleLimit && { subsetSamples: sampleLimit.validation, parts: sampleLimit.validationParts };
+  const validating: JobState = { ...state, phase: 'Evaluating', reason: 'validating' };
+  return evaluate(validating, { split: 'validation', restoreDigest: '', ...part });
 }
 
 /** Measures the previous task: before training with the pretrained model, afterwards with the weights that members hold. */
@@ -251,7 +255,7 @@ export function evaluatePreviousTask(state: JobState, { isBefore }: { readonly i
   return evaluate({ ...state, phase: 'Evaluating', reason }, { split: 'retention', restoreDigest });
 }
 
-interface Evaluation extends Pick<Extract<Work, { kind: 'evaluate' }>, 'subset'> {
+interface Evaluation extends Pick<Extract<Work, { kind: 'evaluate' }>, 'subset' | 'subsetSamples'> {
   /** By default, the number of parts of the whole split. */
   readonly parts?: number;
   readonly split: EvaluatedSplit;
@@ -265,7 +269,7 @@ interface Evaluation extends Pick<Extract<Work, { kind: 'evaluate' }>, 'subset'>
 }
 
 export function evaluate(state: JobState, { split, restoreDigest, temperatures = [], ...of }: Evaluation): Decision {
-  const { stage = state.cursor.stage, isForThresholds, isOfServed, isOfBest, subset } = of;
+  const { stage = state.cursor.stage, isForThresholds, isOfServed, isOfBest, subset, subsetSamples } = of;
   const { epoch } = state.cursor;
   const partOwners = assignParts(of.parts ?? state.plan.parts[split] ?? 0, state.generation?.shardOwners ?? []);
   return issueDirective(state, {
@@ -280,6 +284,7 @@ export function evaluate(state: JobState, { split, restoreDigest, temperatures =
     ...(isOfServed && { isOfServed }),
     ...(isOfBest && { isOfBest }),
     ...(subset && { subset }),
+    ...(subsetSamples !== undefined && { subsetSamples }),
   });
 }
 
@@ -316,7 +321,7 @@ export function afterJudgment(judged: JobState, now: number): Decision {
 /** Whether the test follows the stage that has just ended, and all members have the weights for it. */
 function canTestFirst(state: JobState): boolean {
   const { plan, stages, generation } = state;
-  const isTestNext = stages.length === plan.stages.length && !plan.pause && !mustRollBack(state);
+  const isTestNext = stages.length === dueStages(state).length && !plan.pause && !mustRollBack(state);
   if (!isTestNext || plan.artifacts.served !== undefined) return false;
   return (
     plan.weights === 'last' || (generation?.members ?? []).every(({ incarnation }) => holdsBest(state, incarnation))

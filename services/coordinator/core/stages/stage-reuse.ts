@@ -4,7 +4,7 @@
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { withHead } from '../extraction/head-search.ts';
-import { lastEpochOf } from '../state/accepted-stages.ts';
+import { dueStages, lastEpochOf } from '../state/accepted-stages.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision } from '../state/events.ts';
 import { needsRanking } from '../state/ranking.ts';
@@ -22,7 +22,7 @@ export function nextKey(
 ): Digest | null {
   const stage = results.length;
   const state = { plan, engine, stages: results.map(({ record }) => record) };
-  if (stage === plan.stages.length || needsRanking(state, stage)) return null;
+  if (stage === dueStages(state).length || needsRanking(state, stage)) return null;
   return stageKey(state, stage, inputOf(results));
 }
 

@@ -2,7 +2,7 @@
 // final weights.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { StagePlan } from '@thaw/job/job-plan.ts';
+import type { JobPlan, StagePlan } from '@thaw/job/job-plan.ts';
 import { metricsIn } from '@thaw/results/metric-text.ts';
 import type { Serving } from '@thaw/results/report.ts';
 import { decideServing } from '@thaw/results/serving.ts';
@@ -11,6 +11,14 @@ import type { JobState } from './state.ts';
 
 export function lastAcceptedStage(stages: readonly StageRecord[]): StageRecord | undefined {
   return stages.findLast(({ rolledBack }) => rolledBack === undefined);
+}
+
+/** The stages that the job trains, as far as is known: a fallback is due only once the stage before it is rolled back. */
+export function dueStages({
+  plan,
+  stages,
+}: Pick<JobState, 'stages'> & { readonly plan: Pick<JobPlan, 'stages'> }): StagePlan[] {
+  return plan.stages.filter(({ isFallback }, index) => !isFallback || stages[index - 1]?.rolledBack !== undefined);
 }
 
 /** A validation metric of the best epoch of the last accepted stage. */

@@ -3,6 +3,7 @@
 // back. In the last stage, the members also keep its weights for the test.
 
 import type { BestEpoch } from '@thaw/proto/gen/thaw/v1/BestEpoch.ts';
+import { dueStages } from './accepted-stages.ts';
 import { isListed } from './memoized.ts';
 import type { StoredState } from './stage-record.ts';
 import type { JobState } from './state.ts';
@@ -29,7 +30,7 @@ export function holdsBest({ bestHolders }: Pick<JobState, 'bestHolders'>, incarn
 
 /** Whether the test would use the members' copies of the current stage's best weights. */
 export function isBestKeptForTest({ plan, stages, bestHolders = [] }: JobState): boolean {
-  const isLastStage = stages.length === plan.stages.length && !stages.at(-1)?.rolledBack;
+  const isLastStage = stages.length === dueStages({ plan, stages }).length && !stages.at(-1)?.rolledBack;
   // The test of a served model replaces the members' weights, including those that the last stage does not train.
   return isLastStage && bestHolders.length > 0 && plan.weights === 'best' && plan.artifacts.served === undefined;
 }

@@ -235,6 +235,8 @@ export type Work =
       readonly isOfBest?: true;
       /** The revision of the directive that began the evaluation, if a member has been lost since. */
       readonly firstRevision?: number;
+      /** Set after an epoch of a stage that validates only this many samples. */
+      readonly subsetSamples?: number;
       /** Set for a validation within an epoch: the subset's size, and the training sums with which the epoch continues. */
       readonly subset?: { readonly samples: number; readonly sums: EpochSums__Output };
     }

@@ -5,11 +5,12 @@ import { epochsOf, type StagePlan } from '@thaw/job/job-plan.ts';
 import { markup } from '@thaw/pages/markup.ts';
 import { type Fact, factList, type Section } from '@thaw/pages/parts.ts';
 import { metricText, metricTitle } from '@thaw/results/metric-text.ts';
+import { dueStages } from '../../core/state/accepted-stages.ts';
 import type { StageRecord } from '../../core/state/stage-record.ts';
 import type { LiveData } from '../live-data.ts';
 
 export function stagesSection({ state, isOver }: LiveData): Section {
-  const cards = state.plan.stages.map((plan, index) => {
+  const cards = dueStages(state).map((plan, index) => {
     const record = state.stages.find(({ stage }) => stage === index) ?? null;
     const words = record ? stageStatus(record, isOver) : isOver ? 'not started' : 'pending';
     const facts = record ? recordFacts(plan, record) : [atMost(plan)];

@@ -1,6 +1,6 @@
 // The commands of a transcript. Each is named after an event in core/state/events.ts or a result that trainers report.
 
-import type { JobPlan } from '@thaw/job/job-plan.ts';
+import type { JobPlan, StagePlan } from '@thaw/job/job-plan.ts';
 import type { Report, Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { CoreEvent } from '../../core/state/events.ts';
 import { decodeState, encodeState } from '../../core/state/stored-form.ts';
@@ -33,7 +33,10 @@ export interface Command {
 const noStages: CoreEvent = { kind: 'stagesFound', results: [], badSamples: [] };
 
 export const commands: Readonly<Record<string, Command>> = {
-  job: { usage: 'trainers=COUNT stages=NAME:EPOCHSxSTEPS,… patience=EPOCHS', events: () => [{ kind: 'started' }] },
+  job: {
+    usage: 'trainers=COUNT stages=NAME:EPOCHSxSTEPS,… patience=EPOCHS fallback=true',
+    events: () => [{ kind: 'started' }],
+  },
   gather: {
     usage: 'TRAINER… (hello, ready and stagesFound in one)',
     events: (line) => [...hellos(line), ...readies(line), noStages],
@@ -75,9 +78,17 @@ export const commands: Readonly<Record<string, Command>> = {
   exported: { usage: '', events: () => [{ kind: 'exported', weightsDigest: 'sha256:weights' }] },
 };
 
-/** The plan of a job: `stages=head:2x50,block:1x50` are two epochs of 50 steps, then one. */
+/**
+ * The plan of a job: `stages=head:2x50,block:1x50` are two epochs of 50 steps, then one. With `fallback=true`, the last stage
+ * runs only if the one before it is rolled back, and the first has a sample limit.
+ */
 export function planOf({ options }: Line): JobPlan {
-  const { trainers, stages = 'head:2x50', patience } = options;
+  const { trainers, stages = 'head:2x50', patience, fallback } = options;
+  const limited: Partial<StagePlan>[] = [
+    { sampleLimit: { train: 20, validation: 4, validationParts: 2 } },
+    { onWorse: 'rollbackTies' },
+    { isFallback: true },
+  ];
   const rule = { metric: 'accuracy', mode: 'max', minDelta: 0 } as const;
   return aPlan({
     replicas: numberIn(trainers),
@@ -89,6 +100,7 @@ export function planOf({ options }: Line): JobPlan {
         steps: numberIn(epochs) * numberIn(stepsPerEpoch),
         advanceOn: patience ? { ...rule, patience: numberIn(patience) } : null,
         onEnter: index === 0 ? 'continue' : 'restoreBest',
+        ...(fallback && limited[index]),
       });
     }),
   });

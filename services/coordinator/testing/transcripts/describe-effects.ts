@@ -95,7 +95,8 @@ function workText(state: JobState, work: Work): string {
     case 'evaluate': {
       const restored = work.restoreDigest === '' ? '' : ` with ${stateNamed(state, work.restoreDigest)}`;
       const copy = work.isOfBest ? ` with the copy of the best epoch${restored && ', or else'}` : '';
-      return `evaluate the ${work.split} set${copy}${restored}`;
+      const part = work.subsetSamples === undefined ? '' : `${work.subsetSamples} samples of `;
+      return `evaluate ${part}the ${work.split} set${copy}${restored}`;
     }
     case 'store':
     case 'storeHalted':

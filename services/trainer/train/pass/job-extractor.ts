@@ -1,9 +1,11 @@
 // The extraction pass of a real job: its samples, their chunks, and the stage's feature source that computes them.
 
+import { spreadOver } from '@thaw/common/data/evaluation-parts.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { hasPretrainedPrefix, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { defersTestSet } from '@thaw/job/remote-data.ts';
 import { fitsOnValidation } from '@thaw/job/total-test-views.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { hasFixedPositions, openBlocksMax, samplePositions } from '../../cache/block-positions.ts';
 import type { CacheFiller } from '../../cache/cache-filler.ts';
 import type { FeatureStore } from '../../cache/feature-store.ts';
@@ -69,34 +71,43 @@ export function inStoringOrder(refs: readonly SampleRef[]): SampleRef[] {
 /**
  * The training set in the stage's views, then the validation and test sets. The order follows the shards, so that a
  * trainer later reads few packs. The pass has only the pretrained weights, so it skips a prefix with other ones.
+ * `whole` is the job's context, whose shards also have the samples that the stage leaves out.
  */
-export function passRefs(work: FillWork): SampleRef[] {
+export function passRefs(work: FillWork, whole: Pick<JobContext, 'manifest' | 'shards'>): SampleRef[] {
   const { context, directive } = work;
   const { job, graph, shards } = context;
   const cuts = widestCuts(graph, job.stages.slice(0, directive.stage + 1));
   if (!hasPretrainedPrefix(cuts, directive.stage)) return [];
   const rows = Uint32Array.from([...shards.keys()].flatMap((shard) => cachedRows(work, [shard])));
   const isDeferred = defersTestSet(job);
-  const evaluated = evaluationRefs(context).filter(
+  const evaluated = evaluationRefs(context, work.runtime.stage).filter(
     ({ set, index }) => set !== 'test' || !isDeferred || index % checkedTestStride === 0,
   );
   const refs = [...viewRefs(work, rows).flat(), ...evaluated];
   if (job.stages.slice(directive.stage).some(({ readsCopies }) => readsCopies)) {
     const listed = new Set(copyRefs(refs).map(refKey));
-    return [...refs, ...allCopies(context).filter((ref) => !listed.has(refKey(ref)))];
+    return [...refs, ...allCopies(whole).filter((ref) => !listed.has(refKey(ref)))];
   }
   // A block has texts of one length.
   const lengthOf = lengthsIn(context);
   return lengthOf ? refs.sort((a, b) => lengthOf(a) - lengthOf(b)) : refs;
 }
 
-/** The validation and test samples, in all the views that the job evaluates. */
-export function evaluationRefs(context: Pick<JobContext, 'job' | 'manifest'>): SampleRef[] {
+/** The validation and test samples, in all the views that the job evaluates. A stage may limit its validation samples. */
+export function evaluationRefs(
+  context: Pick<JobContext, 'job' | 'manifest'>,
+  { sampleLimit }: Pick<ResolvedStage, 'sampleLimit'> = {},
+): SampleRef[] {
   const { job } = context;
   const [validation, { testViews }] = [splitRefs(context, 'validation'), job.data];
+  const part = [...validation.keys()].slice(0, sampleLimit?.validation);
   return [
-    ...validation,
-    ...(testViews && fitsOnValidation(job) ? inViews(validation, testViews).filter(({ framing }) => framing) : []),
+    ...spreadOver(validation.length, [part])
+      .flat()
+      .map((index) => validation[index] as SampleRef),
+    ...(testViews && fitsOnValidation(job) && !sampleLimit
+      ? inViews(validation, testViews).filter(({ framing }) => framing)
+      : []),
     ...inViews(splitRefs(context, 'test'), testViews),
   ];
 }

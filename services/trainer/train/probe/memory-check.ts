@@ -6,7 +6,7 @@ import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { withBlocksBySize } from '@thaw/graph/stages/ranked.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
 import { largestCandidate } from '@thaw/job/chosen-model.ts';
-import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { type ResolvedStage, regularStages } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import type { StepResult } from '../../collective/collective.ts';
 import type { ShardWork } from '../../engine/engine.ts';
@@ -28,7 +28,7 @@ export function checkGpuMemory(planned: JobModel, rowBytes: number): void {
   const { context, model } = planned;
   if (!model.device) return;
   const uncheckedBytesMax = uncheckedShareMax * model.device.memory().freeBytes;
-  const stages = [...context.job.stages.entries()].filter(
+  const stages = [...regularStages(context.job.stages).entries()].filter(
     ([index]) => (context.stageGpuBytes?.[index] ?? 0) > uncheckedBytesMax,
   );
   const largest = stages.length > 0 && largestCandidate(context);

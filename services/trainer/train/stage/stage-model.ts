@@ -1,6 +1,7 @@
-// The model that a stage runs. It differs from the job's planned model after a head search, and in a stage that skips the
-// adapters. All variants share the engine's weights.
+// The model and the shards of a stage. The model differs from the job's planned one after a head search, and in a stage that
+// skips the adapters. All variants share the engine's weights.
 
+import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
 import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
@@ -17,11 +18,23 @@ export interface JobModel {
 /** The engine caches programs by the identity of their graph. */
 const graphsWithoutAdapters = new WeakMap<Graph, Graph>();
 
-export function stageModel({ context, model }: JobModel, stage: ResolvedStage): JobModel {
+/** Sharding hashes every sample's ID, and a job has at most one stage with a limit. */
+const limitedShards = new WeakMap<JobContext['shards'], JobContext['shards']>();
+
+export function stageModel({ context: whole, model }: JobModel, stage: ResolvedStage): JobModel {
+  const context = withStageShards(whole, stage);
   if (!stage.skipsAdapters) return { context, model };
   const graph = graphsWithoutAdapters.get(context.graph) ?? stageGraph(context.graph, stage);
   graphsWithoutAdapters.set(context.graph, graph);
   return { context: { ...context, graph }, model: model.onGraph(graph) };
+}
+
+function withStageShards(context: JobContext, { sampleLimit }: ResolvedStage): JobContext {
+  if (!sampleLimit) return context;
+  const { manifest, shards: all } = context;
+  const shards = limitedShards.get(all) ?? shardTrainSet(manifest, all.length, sampleLimit.train);
+  limitedShards.set(all, shards);
+  return { ...context, shards };
 }
 
 /** Replaces the head's weights in the engine, so the planned model can no longer run. */

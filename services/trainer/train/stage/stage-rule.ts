@@ -25,7 +25,7 @@ export function updateRuleOf(
   const biasRate = linearProbeBiasRate(featureWidth) * (clipProbeOf(job.model.head, graph)?.scale ?? 1);
   const layerRate = (path = ''): number =>
     path.startsWith('head/') ? (stage.headRateFactor ?? 1) : stage.layerDecay ** distance(path);
-  const [, linearProbeBias] = index === 0 ? linearProbeWeights(graph) : [];
+  const [, linearProbeBias] = index === 0 || stage.isFallback ? linearProbeWeights(graph) : [];
   return {
     optimizer: stage.optimizer,
     rateFactors: entries.map((entry) => (entry?.spec.name === linearProbeBias ? biasRate : layerRate(entry?.path))),

@@ -127,9 +127,9 @@ function cachesOnlyCopies({ runtime: { stage, program } }: FillWork): boolean {
 }
 
 /** The validation samples that this member will evaluate, unless the membership changes first. */
-function validationRefs({ context, generation, rank }: FillWork, samplesMax?: number): SampleRef[] {
+function validationRefs({ context, runtime, generation, rank }: FillWork, samplesMax?: number): SampleRef[] {
   const [all, blockSize] = [context.manifest.sets.validation.ids.length, blockSizeOf(context.graph)];
-  const samples = Math.min(all, samplesMax ?? all);
+  const samples = Math.min(all, samplesMax ?? runtime.stage.sampleLimit?.validation ?? all);
   const parts = spreadOver(
     all,
     evaluationParts(samples, blockSize, evaluationPartCount(samples, blockSize, context.job)),

@@ -79,6 +79,7 @@ function stageCard(data: PageData, stage: Stage, index: number): Markup {
   return markup`<article><h3><span class="ordinal">${index + 1}</span> ${stage.name}</h3>${gainMarkup(data, stage, index)}
 ${factList([
   ['trainable', trainablePatterns],
+  ...sampleFacts(data, stage),
   ...throughputFacts(stage),
   [
     'optimizer',
@@ -96,6 +97,13 @@ ${factList([
   ...(stage.restarts ?? []).map((restart): Fact => ['restarted', restartText(restart)]),
   ...rolledBackFacts(stage),
 ])}</article>`;
+}
+
+function sampleFacts({ report: { samples } }: PageData, { trainSamples }: Stage): Fact[] {
+  if (trainSamples === undefined) return [];
+  const { train = trainSamples } = samples;
+  const part = trainSamples < train ? `${groupedText(trainSamples)} of` : 'all';
+  return [['training samples', `${part} ${groupedText(train)}`]];
 }
 
 function reusedFacts({ reused }: Stage): Fact[] {
@@ -131,6 +139,7 @@ function metricsBefore(data: PageData, index: number): Metrics | undefined {
   const lastRetained = before.findLast(({ rolledBack }) => rolledBack === undefined);
   const previous = before.at(-1);
   if (!lastRetained || !previous) return undefined;
+  if (data.job.stages[index]?.isFallback) return previous.start;
   if (data.job.stages[index]?.onEnter === 'restoreBest') return lastRetained.validation ?? undefined;
   const lastEpoch = previous.rolledBack ? previous.rolledBack.toEpoch : epochsOf(data, index - 1).at(-1)?.epoch;
   return data.history.epochs.find(({ epoch }) => epoch === lastEpoch)?.validation ?? undefined;
