@@ -26,3 +26,18 @@ test('a job that repeats on a schedule uses a stable, hash-based train/validatio
   const { spec } = parseJobFile(aTinyJob({ spec: { repeat: { schedule: '@daily' } } }), 'job.yaml').job;
   assert.deepEqual(dataSpecOf(spec).split, { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1, isStable: true });
 });
+
+for (const [field, limit] of [
+  ['data.split.group=speaker', 10_000],
+  ['task=videoTagging', 10_000],
+  ['defaults=6', undefined],
+  ['task=imageClassification', undefined],
+  ['data.split={train: 0.8, validation: 0.1, test: 0.1}', undefined],
+  ['data.split.fold=1/5', undefined],
+  ['repeat.schedule="@daily"', undefined],
+] as const) {
+  test(`the held-out sets of a video job with ${field} are ${limit ? 'bounded' : 'not bounded'}`, () => {
+    const text = "task: videoClassification\nmodel: 'hf:a/b'\ndata: 'file:clips.csv'";
+    assert.equal(dataSpecOf(parseJobFile(text, 'job.yaml', [field]).job.spec).heldOutMax, limit);
+  });
+}

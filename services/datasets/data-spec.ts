@@ -16,6 +16,9 @@ export function dataSpecOf({
   const { source, columns, encoding, ignore, split } = data;
   const { maxBadSamples, badSampleFloor } = badSampleLimitOf(data);
   const options = optionsOf({ task, defaults });
+  // A recurring job's split must not depend on the size of its dataset.
+  const isAutomatic =
+    !repeat && [split.train, split.validation, split.test, split.fold].every((one) => one === undefined);
   return {
     source,
     columns,
@@ -26,6 +29,7 @@ export function dataSpecOf({
     ...(!options.groupsDuplicates && { splitsDuplicates: true }),
     ...(!options.groupsBucketDuplicates && { splitsBucketDuplicates: true }),
     ...(!options.keepsClassShares && { poolsClasses: true }),
+    ...(isAutomatic && options.heldOutMax && { heldOutMax: options.heldOutMax }),
     ...(!options.readsAnimations && { skipsAnimations: true }),
     ...(options.hasSearchFolds && { hasHeadSearch: true }),
     labels: objectiveOf(task).labels,

@@ -27,6 +27,8 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   readonly splitsBucketDuplicates?: true;
   /** See `Fractions`. */
   readonly poolsClasses?: true | undefined;
+  /** See `Fractions`. */
+  readonly heldOutMax?: number | undefined;
   /** Set if animated images are not found as clips, as with `spec.defaults: 4` and earlier. */
   readonly skipsAnimations?: true;
   /** Set if the job may search for its head, which needs folds that keep groups intact. */

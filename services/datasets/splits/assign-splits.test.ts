@@ -267,3 +267,54 @@ for (const [pattern, isReported] of [
     assertMessages(warnings, isReported ? [/several splits.*group$/] : []);
   });
 }
+
+const bounded = { split: { ...split, train: 0.8, validation: 0.1, test: 0.1 }, of: anySample, heldOutMax: 45 };
+
+/** The size and the number of classes of the validation set, and of the test set. */
+function heldOut(listed: SampleList, { sets }: AssignedSplits): number[][] {
+  return ['validation', 'test'].map((set) => {
+    const labels = Array.from(listed, ({ label }) => label).filter((_, i) => sets[i] === set);
+    return [labels.length, new Set(labels).size];
+  });
+}
+
+test('a limit bounds the validation and test sets, even if every class is rounded up', () => {
+  const listed = samples(1000, (i) => ({ label: `class ${i % 10}` }));
+  const divided = assignSplits(listed, { ...bounded, heldOutMax: 47 });
+  const [validation = [], tested] = heldOut(listed, divided);
+  assert.deepEqual(
+    [validation, tested],
+    [
+      [40, 10],
+      [47, 10],
+    ],
+  );
+  assert.match(divided.notes.join(), /90\.6 %.*4\.7 %.*4\.7 %/);
+});
+
+test('a limit keeps groups intact', () => {
+  const listed = samples(1000, (i) => ({ likelyGroup: film(i) }));
+  listed.groupColumn = 'Group';
+  const divided = assignSplits(listed, bounded);
+  assert.equal(tornOf(divided, film), 0);
+  for (const [size = 0, classes] of heldOut(listed, divided)) assert.ok(size > 36 && size <= 45 && classes === 2);
+});
+
+test('a limit changes no split that is within it', () => {
+  const listed = samples(400, () => ({}));
+  assert.deepEqual(assignSplits(listed, bounded), assignSplits(listed, { ...bounded, heldOutMax: undefined }));
+});
+
+test('a limit bounds a missing validation set, but no set that the dataset defines', () => {
+  const sizesWith = (set: SplitName) => {
+    const listed = samples(1000, (i) => ({ set: i < 200 ? set : 'train' }));
+    return heldOut(listed, assignSplits(listed, { ...bounded, heldOutMax: 40 })).map(([size]) => size);
+  };
+  assert.deepEqual(
+    [sizesWith('test'), sizesWith('validation')],
+    [
+      [40, 200],
+      [100, 100],
+    ],
+  );
+});

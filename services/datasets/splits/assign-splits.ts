@@ -16,6 +16,7 @@ import { hasFolds, splitByFold } from './folds.ts';
 import { type LikelyGroups, likelyGroups, regrouped } from './likely-groups.ts';
 import { sourceNameWarnings } from './source-names.ts';
 import { type DuplicateOptions, groupedForFolds, splitWithDuplicates } from './split-duplicates.ts';
+import { boundedFractions } from './split-samples.ts';
 import { mapColumn, type SplitSample } from './units.ts';
 
 export interface AssignedSplits {
@@ -30,19 +31,27 @@ export interface AssignedSplits {
   readonly warnings: readonly string[];
 }
 
-export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'poolsClasses'> & DuplicateOptions;
+export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'poolsClasses' | 'heldOutMax'> & DuplicateOptions;
 
 /** Splits the samples. Throws DataInvalid if the requested folds are impossible. */
 export function assignSplits(
   listed: SampleList,
-  { split, of, labels = 'classes', dataRules, duplicates, poolsClasses }: SplitOptions,
+  { split, of, labels = 'classes', dataRules, duplicates, poolsClasses, heldOutMax }: SplitOptions,
 ): AssignedSplits {
   const rules = labelRules(labels);
   const groups = inferredGroups(listed, { split, of, dataRules });
   if (split.kind === 'explicit' || arePresplit(listed)) {
     if (split.kind === 'hash' && split.fold) throw presplitFoldsError(listed);
     const given = Array.from(listed, ({ set = 'train' }) => set);
-    const complete = withMissingSplit(listed, given, { split, groups, labels, dataRules, duplicates, poolsClasses });
+    const complete = withMissingSplit(listed, given, {
+      split,
+      groups,
+      labels,
+      dataRules,
+      duplicates,
+      poolsClasses,
+      heldOutMax,
+    });
     const { sets, warnings } =
       rules.textLayout === 'question' ? withIntactContexts(listed, complete.sets) : { ...complete, warnings: [] };
     return {
@@ -54,9 +63,10 @@ export function assignSplits(
   }
   const hasClasses = rules.stored === 'class';
   const { fold } = split;
+  const fractions = boundedFractions({ ...split, poolsClasses, heldOutMax }, listed.length);
   const method = fold
     ? 'cross-validation folds, by hash'
-    : `${splitNames.map((set) => `${fractionText(split[set])} ${set}`).join(', ')}, by hash`;
+    : `${splitNames.map((set) => `${fractionText(fractions[set])} ${set}`).join(', ')}, by hash`;
   const stratified = (samples: Column<ListedSample>): Column<SplitSample> =>
     stratificationView(samples, {
       by: rules.stratified,
@@ -72,7 +82,7 @@ export function assignSplits(
           { ...split, fold, mayLack, poolsClasses },
           dataRules,
         )
-      : splitWithDuplicates(samples, { ...split, poolsClasses }, { dataRules, duplicates });
+      : splitWithDuplicates(samples, fractions, { dataRules, duplicates });
   if (groups) {
     const whole = stratified(regrouped(listed, groups));
     // All folds must agree on whether groups stay intact, so the decision cannot depend on one fold's splits.
@@ -123,11 +133,16 @@ function presplitFoldsError({ lists }: SampleList): ThawError {
 
 /** For each missing split, the split that it is taken from and the fraction taken. */
 const takenFrom = {
-  test: { from: 'validation', share: 0.5, notice: 'using half of the validation samples for testing' },
-  validation: { from: 'train', share: 0.1, notice: 'using 10% of the training samples for validation' },
+  test: { from: 'validation', share: 0.5, notice: () => 'using half of the validation samples for testing' },
+  validation: {
+    from: 'train',
+    share: 0.1,
+    notice: (share: number) => `using ${fractionText(share).replace(' ', '')} of the training samples for validation`,
+  },
 } as const;
 
-interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'dataRules' | 'duplicates' | 'poolsClasses'> {
+interface MissingSplitOptions
+  extends Pick<SplitOptions, 'split' | 'dataRules' | 'duplicates' | 'poolsClasses' | 'heldOutMax'> {
   readonly groups: LikelyGroups | null;
   readonly labels: LabelKind;
 }
@@ -136,7 +151,7 @@ interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'dataRules' |
 function withMissingSplit(
   listed: SampleList,
   given: readonly SplitName[],
-  { split, groups, labels, dataRules, duplicates, poolsClasses }: MissingSplitOptions,
+  { split, groups, labels, dataRules, duplicates, poolsClasses, heldOutMax }: MissingSplitOptions,
 ): Pick<AssignedSplits, 'sets' | 'notes'> {
   const missing = splitNames.filter((set) => !given.includes(set));
   const [set] = missing;
@@ -150,14 +165,16 @@ function withMissingSplit(
   });
   const part = indices.map((index) => divided.at(index) as SplitSample);
   const shares = { train: 0, validation: 0, test: 0, [from]: 1 - share, [set]: share };
-  const newSplits = splitWithDuplicates(
-    part,
-    { ...shares, poolsClasses, isStable: split.kind === 'hash' ? split.isStable : undefined },
-    { dataRules, duplicates },
+  const isStable = split.kind === 'hash' ? split.isStable : undefined;
+  // The samples of a given validation set never train, so its halves have no limit.
+  const fractions = boundedFractions(
+    { ...shares, poolsClasses, isStable, ...(from === 'train' && { heldOutMax }) },
+    part.length,
   );
+  const newSplits = splitWithDuplicates(part, fractions, { dataRules, duplicates });
   const sets = [...given];
   for (const [i, index] of indices.entries()) sets[index] = newSplits[i] as SplitName;
-  return { sets, notes: [`there is no ${set} set: ${notice}`] };
+  return { sets, notes: [`there is no ${set} set: ${notice(fractions[set])}`] };
 }
 
 /**

@@ -23,6 +23,8 @@ export interface Fractions {
   readonly isStable?: true | undefined;
   /** Set if common classes get no more held-out samples than rare ones, as with `spec.defaults: 5` and earlier. */
   readonly poolsClasses?: true | undefined;
+  /** Maximum size of the validation set and of the test set. Only a group or class that a split needs can exceed it. */
+  readonly heldOutMax?: number | undefined;
 }
 
 /** Minimum size of a split as a fraction of its target. A smaller split is the result of per-class rounding. */
@@ -40,7 +42,38 @@ export function splitSamples(
   if (dataRules !== 1 && isRoundedAway(sets, units, fractions)) sets = splitAcrossClasses(units, fractions, sets);
   if (units.showSeveral) coverTrainingClasses(sets, units);
   if (!isReadBy(3, dataRules) && hasRoom(units, fractions)) coverClasses(sets, units, targetSizes(units, fractions));
+  if (fractions.heldOutMax)
+    for (const set of ['validation', 'test'] as const) trimSplit(sets, units, set, fractions.heldOutMax);
   return Array.from(units.ofSamples, (unit) => sets[unit] as SplitName);
+}
+
+/** Lowers the held-out fractions of `count` samples to `heldOutMax`. The training set gets the rest. */
+export function boundedFractions(fractions: Fractions, count: number): Fractions {
+  const { heldOutMax = count, train, validation, test } = fractions;
+  const share = heldOutMax / count;
+  if (!(share < Math.max(validation, test))) return fractions;
+  const heldOut = { validation: Math.min(validation, share), test: Math.min(test, share) };
+  return { ...fractions, ...heldOut, train: train + (validation - heldOut.validation) + (test - heldOut.test) };
+}
+
+/** Rounding by class and whole groups can overfill a split. Its last unit of each class stays, and so does half its size. */
+function trimSplit(sets: SplitName[], { order, sizes, classesOf }: Units, set: SplitName, sizeMax: number): void {
+  const own = order.filter((unit) => sets[unit] === set);
+  let size = own.reduce((sum, unit) => sum + (sizes[unit] as number), 0);
+  if (size <= sizeMax) return;
+  const counts = new Map<string, number>();
+  const count = (unit: number, change: number): void => {
+    for (const label of classesOf(unit)) counts.set(label, (counts.get(label) ?? 0) + change);
+  };
+  for (const unit of own) count(unit, 1);
+  for (const unit of own) {
+    const rest = size - (sizes[unit] as number);
+    if (rest < sizeFractionMin * sizeMax || [...classesOf(unit)].some((label) => counts.get(label) === 1)) continue;
+    count(unit, -1);
+    sets[unit] = 'train';
+    size = rest;
+    if (size <= sizeMax) return;
+  }
 }
 
 /** Hashes a string to a uniform number in [0, 1). */

@@ -1,6 +1,7 @@
 // The rules that need neither the model nor the dataset. They select how those are read.
 
 import type { JobSpec } from '../schema/job.ts';
+import { hasClips } from './input-rules.ts';
 import type { Rule } from './rule.ts';
 import { applyRules } from './rule.ts';
 
@@ -8,6 +9,7 @@ export interface JobOptions {
   readonly groupsDuplicates?: true;
   readonly groupsBucketDuplicates?: true;
   readonly keepsClassShares?: true;
+  readonly heldOutMax?: number;
   readonly readsAnimations?: true;
   readonly hasSearchFolds?: true;
   readonly mayBucket?: true;
@@ -55,6 +57,14 @@ export const optionRules: readonly Rule<JobOptions, { readonly spec: Spec }>[] =
     sets: 'the full share of validation and test samples for the others',
     why: 'The metrics would ignore the most common classes.',
     apply: (options) => ({ ...options, keepsClassShares: true }),
+  },
+  {
+    name: 'bounded-splits',
+    since: 7,
+    when: 'Thaw splits a video dataset without given fractions, folds or `repeat`',
+    sets: 'at most 10,000 validation and 10,000 test clips',
+    why: 'They measure an accuracy to half a point, and the rest can train.',
+    apply: (options, { spec }) => (hasClips(spec) ? { ...options, heldOutMax: 10_000 } : options),
   },
   {
     name: 'animations',

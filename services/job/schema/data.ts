@@ -52,7 +52,7 @@ export const splitSchema = z
   })
   .describe(
     'Train/validation/test split: either deterministic by the hash of the sample ID and stratified by class ' +
-      '(default 0.8, 0.1, 0.1), or from explicit folders.',
+      '(default 0.8, 0.1, 0.1, but at most 10,000 videos each for validation and test), or from explicit folders.',
   );
 
 /** The number of shards, unless the job file or a large dataset calls for another. */
