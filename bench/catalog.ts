@@ -279,8 +279,9 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
   },
   Datasets: {
     'large-set': {
-      summary: 'Validating and starting on a million images',
-      options: { images: '1000000' },
+      summary: 'Validating and starting on a million images or videos',
+      options: { cases: 'images,videos', images: '1000000' },
+      accumulates: true,
       load: async () => (await import('./data/large-set.ts')).benchLargeSet,
     },
     'joined-clips': {

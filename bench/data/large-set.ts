@@ -1,5 +1,6 @@
 // A dataset with very many samples: wall time, CPU time and memory for `thaw validate` (cold and warm), and for `thaw
-// run` until its trainers start. The images are tiny, so only their number matters.
+// run` until its trainers start. The images are tiny, so only their number matters. The case `videos` runs the default
+// video job from a simulated bucket on a simulated GPU, until it extracts features.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -10,10 +11,16 @@ import { cpuSeconds } from '../../test/support/cpu-seconds.ts';
 import { bitmapFile } from '../../test/support/fixtures/bitmap-file.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { startThaw, type ThawProcess } from '../../test/support/thaw-process.ts';
-import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
+import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
+import { saveResult } from '../harness/result-file.ts';
+import { HostedJob } from '../large-video/hosts.ts';
+import { emptyWorkspace, hasExtracted, tinyVideos, withBucket } from '../large-video/scenarios.ts';
+import { simulatedGpu } from '../large-video/unfrozen.ts';
 
 export interface LargeSetResult {
   readonly what: string;
+  /** The number of videos, in the case `videos`. */
+  readonly videos?: number;
   readonly seconds: number;
   /** By process. */
   readonly processes: readonly { readonly role: string; readonly cpuSeconds: number; readonly peakMegabytes: number }[];
@@ -22,7 +29,47 @@ export interface LargeSetResult {
 const classes = 100;
 const side = 8;
 
-export async function benchLargeSet({ images = 1_000_000 }: BenchmarkOptions, print: Print): Promise<LargeSetResult[]> {
+export async function benchLargeSet(options: BenchmarkOptions, print: Print): Promise<LargeSetResult[]> {
+  for (const [, measure] of namedCases({ images: measureImages, videos: measureVideos }, options.cases)) {
+    for (const result of await measure(options.images ?? 1_000_000, print))
+      await saveResult('large-set', result, ['what']);
+  }
+  return [];
+}
+
+/** The coordinator lists the bucket, and serves one trainer. A second one then takes over with the stored manifest. */
+function measureVideos(clips: number, print: Print): Promise<LargeSetResult[]> {
+  // The head search and the compilation are the trainer's work, and would take a CPU many minutes.
+  const model = { source: 'hf:facebook/vjepa2-vitl-fpc64-256', cut: 'patch_grid', pooling: 'mean' };
+  const job = {
+    task: 'videoClassification',
+    model,
+    data: 's3://data/clips',
+    trainers: { gpus: 1, replicas: 1, compile: false },
+  };
+  const dataset = { clips, classes: 400, clipBytes: 2e5, latencyMilliseconds: 0 };
+  return inFolder(async (folder) => {
+    const [workspace, videos] = [await emptyWorkspace(folder), await tinyVideos(folder, 7)];
+    return withBucket({ ...dataset, folder, model, videos }, ({ env }) =>
+      HostedJob.run({ folder, workspace, job, bucketEnv: env, gpu: simulatedGpu(1) }, async (hosted) => {
+        const measure = async (what: string, began: number): Promise<LargeSetResult> => {
+          await hosted.until(hasExtracted(Number.EPSILON));
+          const processes = (await Promise.all(hosted.host('coordinator').pids.map(usedBy))).flatMap((used) =>
+            used ? [{ role: 'coordinator', ...used }] : [],
+          );
+          const result = { what, videos: clips, seconds: hosted.seconds - began, processes };
+          print(JSON.stringify(result));
+          return result;
+        };
+        const first = await measure('first coordinator', 0);
+        await hosted.restartCoordinator();
+        return [first, await measure('after a takeover', first.seconds)];
+      }),
+    );
+  });
+}
+
+function measureImages(images: number, print: Print): Promise<LargeSetResult[]> {
   return inFolder(async (folder) => {
     print(`writing ${images} images to ${folder}`);
     writeImages(path.join(folder, 'set'), images);

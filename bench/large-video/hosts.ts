@@ -12,6 +12,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { callCoordinator } from '@thaw/cli/job-control/running-job.ts';
 import { workspaceShare } from '@thaw/common/features/folder-budget.ts';
 import { featureFolder } from '@thaw/common/features/pack-store.ts';
+import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
@@ -159,6 +160,7 @@ export class HostedJob {
       'coordinator',
       [...limitedStore(this.#options), process.execPath, await compiledProgram('coordinator')],
       {
+        ...coordinatorMemory,
         ...this.#options.bucketEnv,
         THAW_JOB_FILE: path.join(this.#folder, 'job.yaml'),
         THAW_JOB_UID: path.basename(this.#folder),

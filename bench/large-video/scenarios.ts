@@ -63,18 +63,23 @@ function jobOf({ model, gpu }: Setup, { replicas, fields, trainers }: RunOptions
   };
 }
 
-/** The clips are tiny, so that two cores decode them about as fast as a GPU node decodes real ones. */
 export async function withBucket<T>(setup: Setup, work: (bucket: SimulatedBucket) => Promise<T>): Promise<T> {
-  const videos = [...(setup.videos ?? [])];
   // One video more than there are classes gives the clips of a class different contents.
-  for (let i = 0; i <= setup.classes && !setup.videos; i++) {
-    const file = path.join(setup.folder, 'clip.mp4');
-    const source = `testsrc2=s=128x112:r=4:d=${setup.clipSeconds ?? 3},hue=h=${(360 * i) / (setup.classes + 1)}`;
+  const videos = setup.videos ?? (await tinyVideos(setup.folder, setup.classes + 1, setup.clipSeconds));
+  const bucket = await startSimulatedBucket({ ...setup, videos });
+  return work(bucket).finally(() => bucket.close());
+}
+
+/** The videos are tiny, so that two cores decode them about as fast as a GPU node decodes real ones. */
+export async function tinyVideos(folder: string, count: number, seconds = 3): Promise<Buffer[]> {
+  const videos: Buffer[] = [];
+  for (let i = 0; i < count; i++) {
+    const file = path.join(folder, 'clip.mp4');
+    const source = `testsrc2=s=128x112:r=4:d=${seconds},hue=h=${(360 * i) / count}`;
     await ffmpeg(['-y', '-f', 'lavfi', '-i', source, '-pix_fmt', 'yuv420p', '-movflags', '+faststart', file]);
     videos.push(await readFile(file));
   }
-  const bucket = await startSimulatedBucket({ ...setup, videos });
-  return work(bucket).finally(() => bucket.close());
+  return videos;
 }
 
 /** Runs a job on new hosts, from the start of its processes to the exported model. */
@@ -155,7 +160,7 @@ export function plannedTimes(setup: Setup, options: Partial<RunOptions>, flags: 
 }
 
 /** Has the pretrained models, but no result of any earlier job. */
-async function emptyWorkspace(folder: string): Promise<string> {
+export async function emptyWorkspace(folder: string): Promise<string> {
   const workspace = await ownCache(await mkdtemp(path.join(folder, 'workspace-')));
   await rm(path.join(workspace, splitCheckFolder));
   return workspace;

@@ -1,5 +1,5 @@
-// The default LoRA stage in Thaw on GRID's words, at pinned depths: with too high a learning rate, with the rounds of a
-// large dataset, and compiled in bfloat16. Each result is saved when it is measured.
+// The default LoRA stage in Thaw on GRID's words, at pinned depths: with too high a learning rate, with the head stage and the
+// rounds of a large dataset, and compiled in bfloat16. Each result is saved when it is measured.
 
 import path from 'node:path';
 import { videoPython } from '../../test/support/torch.ts';
@@ -21,13 +21,15 @@ export interface VideoLoraResult {
 
 const [headOnly, bfloat16] = ['train.schedule.preset=linear-probe', 'trainers.compile=true'];
 const shallow = ['model.cut=block_0_add2', 'model.pooling=ordered'];
+const thirdHead = ['train.schedule.preset=lp-lora', 'train.schedule.headSamples=700'];
 const deep = ['model.cut=patch_grid', 'model.pooling=ordered'];
 
 export const videoLoraCases: Readonly<Record<string, readonly [title: string, ...set: string[]]>> = {
   'shallow-head': ['1 block, head only', ...shallow, headOnly],
   shallow: ['1 block', ...shallow],
-  'five-times': ['the same at five times the rate', ...shallow, 'train.optimizer.adam.learningRate=0.005'],
-  rounds: ['the same with 16 shards and 4 local steps', ...shallow, 'data.shards=16', 'train.localSteps=4'],
+  'third-head': ['1 block with the head on a third of the clips', ...shallow, ...thirdHead],
+  'five-times': ['1 block at five times the rate', ...shallow, 'train.optimizer.adam.learningRate=0.005'],
+  rounds: ['1 block with 16 shards and 4 local steps', ...shallow, 'data.shards=16', 'train.localSteps=4'],
   'deep-head': ['24 blocks, head only', ...deep, headOnly],
   deep: ['24 blocks, 2 epochs', ...deep, 'epochs=2'],
   'deep-bfloat16': ['the same compiled in bfloat16', ...deep, 'epochs=2', bfloat16],

@@ -193,11 +193,18 @@ const scale: Summary = {
         row('Time to remove a trainer', (one) => one.changeMilliseconds.median),
       ];
     },
-    'large-set': (results: readonly LargeSetResult[]) => {
-      const peaks = results.flatMap(({ processes }) => processes.map(({ peakMegabytes }) => peakMegabytes));
+    'large-set': (all: readonly LargeSetResult[]) => {
+      const [results, videos] = [all.filter((one) => !one.videos), all.filter((one) => one.videos)];
+      const peakOf = (some: readonly LargeSetResult[]): string =>
+        `${grouped(Math.max(...some.flatMap(({ processes }) => processes.map(({ peakMegabytes }) => peakMegabytes))))} MB`;
       return [
         ...results.map((one) => [`One million images: \`${one.what.replace(/,|$/, '`$&')}`, seconds(one.seconds), '']),
-        ['One million images: peak memory of a process', `${grouped(Math.max(...peaks))} MB`, ''],
+        ['One million images: peak memory of a process', peakOf(results), ''],
+        ...videos.map((one) => [
+          `${grouped(Number(one.videos))} videos in a bucket: peak memory until the first features, ${one.what}`,
+          peakOf([one]),
+          '',
+        ]),
       ];
     },
     'joined-clips': (results: readonly JoinedClipsResult[]) =>
