@@ -50,15 +50,18 @@ const eventsBetween = (before: FineTuneJobStatus, after: FineTuneJobStatus): str
   );
 
 it('only a staged video job with recent defaults may have preprocessing pods', () => {
+  const onCpus = { trainers: aJob().spec.trainers };
   const headOnly = { ...aJob().spec.train, schedule: { preset: 'linear-probe' as const } };
-  assert.deepEqual([aVideoJob(), aVideoJob({ defaults: 7, preprocessing: { replicas: 1 } })].map(mayPreprocess), [
-    true,
-    true,
-  ]);
-  const others = [{ defaults: 6 }, { preprocessing: { replicas: 0 } }, { train: headOnly }].map((spec) =>
+  assert.deepEqual(
+    [aVideoJob(), aVideoJob({ ...onCpus, defaults: 7, preprocessing: { replicas: 1 } })].map(mayPreprocess),
+    [true, true],
+  );
+  const withAdapters = { train: headOnly, model: { ...aJob().spec.model, adapters: {} as never } };
+  assert.deepEqual([aVideoJob({ task: 'videoTagging' }), aVideoJob(withAdapters)].map(mayPreprocess), [true, true]);
+  const others = [onCpus, { defaults: 6 }, { preprocessing: { replicas: 0 } }, { train: headOnly }].map((spec) =>
     aVideoJob(spec),
   );
-  assert.deepEqual([aJob(), ...others].map(mayPreprocess), [false, false, false, false]);
+  assert.deepEqual([aJob(), ...others].map(mayPreprocess), [false, false, false, false, false]);
 });
 
 describe('the numbers of preprocessing pods and trainers', () => {
@@ -116,6 +119,19 @@ it('kubectl get shows the phase, its progress and the time left', () => {
   );
   assert.deepEqual([reasonOf(decision, 'Resizing'), decision.request], ['False NotTraining', null]);
   assert.notEqual(activeSince, undefined, 'activeDeadlineSeconds counts the phase');
+});
+
+it('an outage of the bucket is the reason why the job is not running', () => {
+  const outlook = { operation: 'WaitingForBucket', action: 'preprocessed', samplesDone: 1, samplesPlanned: 2 };
+  const { status } = decided({}, { says: { progress: { metrics: {}, outlook } as never } });
+  assert.deepEqual([status.reason, status.progress?.now], ['WaitingForBucket', 'copies 50%']);
+});
+
+it('a coordinator that restarts after the copies were made gets one pod, and its trainers', () => {
+  const job = aVideoJob({}, decided(done).status);
+  const decision = decided({ podsWorking: 0 }, { job, replicas: { trainer: 2, preprocessor: 0 } });
+  const { preprocessor, trainer } = decision.replicas;
+  assert.deepEqual([preprocessor, trainer, reasonOf(decision, 'Preprocessing')], [1, 2, 'False CopiesDone']);
 });
 
 it('autoscaling ignores advice while the trainers are held', () => {

@@ -3,34 +3,51 @@
 
 import { type Condition, conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/cluster/names.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import { bucketWaitReason } from '@thaw/results/describe-phase.ts';
 import { type Facts, isRecent, type Problem, podsOf } from './facts.ts';
 
 type ConditionState = Pick<Condition, 'status' | 'reason' | 'message'>;
 
 /** The first version of the defaults with preprocessing pods. */
 const defaultsMin = 7;
+/** The tasks that train on compact copies. */
+const copyTasks: readonly TaskName[] = ['videoClassification', 'videoTagging'];
 
 /** False if the job file rules out preprocessing pods. Otherwise, only the coordinator knows whether the job has any. */
 export function mayPreprocess({ spec }: FineTuneJob): boolean {
-  const { task, defaults = defaultsMin, preprocessing, train } = spec;
-  const isHeadOnly = train?.schedule?.preset === 'linear-probe';
-  return task === 'videoClassification' && defaults >= defaultsMin && preprocessing?.replicas !== 0 && !isHeadOnly;
+  const { task, defaults = defaultsMin, preprocessing, model, train, trainers } = spec;
+  const isHeadOnly = train?.schedule?.preset === 'linear-probe' && model.adapters === undefined;
+  // By default, only a GPU job has such pods.
+  const wantsPods = (preprocessing?.replicas ?? trainers.gpus) > 0;
+  return copyTasks.includes(task) && defaults >= defaultsMin && wantsPods && !isHeadOnly;
 }
 
 /**
  * Whether the trainers wait for the copies. A restarted coordinator holds them again until a pod has reported, which
  * must not remove running trainers or leave their Kueue quota idle.
  */
-export function holdsTrainers({ coordinator, deployments, queue }: Facts): boolean {
-  const areRequested = (deployments.get('trainer')?.replicas ?? 0) > 0 || Boolean(queue?.workload);
-  return coordinator.reported?.preprocessing?.holdsTrainers === true && !areRequested;
+export function holdsTrainers(facts: Facts): boolean {
+  return facts.coordinator.reported?.preprocessing?.holdsTrainers === true && !areTrainersRequested(facts);
+}
+
+function areTrainersRequested({ deployments, queue }: Facts): boolean {
+  return (deployments.get('trainer')?.replicas ?? 0) > 0 || Boolean(queue?.workload);
+}
+
+/** Whether preprocessing has ended, although a restarted coordinator does not know that yet. */
+function isPast(facts: Facts): boolean {
+  return conditionOf(facts.job, 'Preprocessing')?.status === 'False' && areTrainersRequested(facts);
 }
 
 /** The number of preprocessing pods that a job wants while it is neither stopped nor over. */
-export function preprocessorsWanted({ job, coordinator, deployments, isForeign }: Facts): number {
+export function preprocessorsWanted(facts: Facts): number {
+  const { job, coordinator, deployments, isForeign } = facts;
   if (isForeign || job.metadata.annotations?.[annotations.cancelled] !== undefined) return 0;
   if (!coordinator.reported) return deployments.get('preprocessor')?.replicas ?? 0;
-  return coordinator.reported.preprocessing?.podsWanted ?? 0;
+  const { podsWanted = 0 } = coordinator.reported.preprocessing ?? {};
+  // One pod is enough to report the copies that exist.
+  return isPast(facts) ? Math.min(1, podsWanted) : podsWanted;
 }
 
 /** The pods that the job's Kueue quota covers. Kueue may admit fewer than were requested. */
@@ -47,7 +64,7 @@ export function preprocessingCondition(facts: Facts, isActive: boolean): Conditi
   const { reported } = facts.coordinator;
   const before = conditionOf(facts.job, 'Preprocessing');
   const ended = before?.status === 'False' ? before : undefined;
-  if (!isActive || reported?.state === 'Suspended') return ended;
+  if (!isActive || reported?.state === 'Suspended' || isPast(facts)) return ended;
   if (!reported) return before;
   if (!reported.preprocessing) return ended;
   if (reported.preprocessing.podsWanted > 0) return { status: 'True', ...activityOf(facts) };
@@ -62,7 +79,12 @@ export function preprocessingCondition(facts: Facts, isActive: boolean): Conditi
 
 /** The Running condition of a job whose trainers wait for the copies. */
 export function runningWhileHeld(facts: Facts): ConditionState {
-  if ((facts.coordinator.reported?.preprocessing?.podsWorking ?? 0) > 0) {
+  const { preprocessing, progress } = facts.coordinator.reported ?? {};
+  if (progress?.outlook?.operation === 'WaitingForBucket') {
+    const message = 'the preprocessing pods are waiting for a bucket that keeps failing; their logs have the error';
+    return { status: 'False', reason: bucketWaitReason, message };
+  }
+  if ((preprocessing?.podsWorking ?? 0) > 0) {
     const message = 'preprocessing pods make the compact copies; the trainers start when these are nearly done';
     return { status: 'True', reason: 'Preprocessing', message };
   }

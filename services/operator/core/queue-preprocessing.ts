@@ -78,7 +78,8 @@ export function preprocessingStep(facts: Facts, pods: number): EarlyStep | Quota
   const deployment = facts.deployments.get('preprocessor');
   const isEmpty = !deployment?.replicas && !facts.pods.some(({ role }) => role === 'preprocessor');
   if (!workload) {
-    const wanted = facts.coordinator.reported?.preprocessing;
+    const reported = facts.coordinator.reported?.preprocessing;
+    const wanted = reported && { ...reported, podsWanted: pods };
     // An existing Deployment shows that the API server accepts the pod template.
     return queue !== null && pods > 0 && wanted && deployment && isEmpty ? { kind: 'preprocess', wanted } : null;
   }

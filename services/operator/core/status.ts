@@ -117,7 +117,7 @@ const phaseTexts: Readonly<Record<string, string>> = {
 
 /** Formats the current phase. Copies and features can take hours on a large dataset, so they show a percentage. */
 function nowText({ phase, phaseRatio, outlook }: CoordinatorProgress): string | undefined {
-  if (outlook?.operation === 'Preprocessing') {
+  if (outlook?.action === 'preprocessed') {
     return `copies ${Math.floor((100 * outlook.samplesDone) / Math.max(1, outlook.samplesPlanned))}%`;
   }
   if (outlook?.operation === 'Exporting') return 'export';

@@ -16,7 +16,7 @@ const trainerNeeds = { processors: 3, memoryBytes: 5 * 2 ** 20, scratchBytes: 2 
 const done = whileCopying({ podsWanted: 0, holdsTrainers: false });
 
 async function aCopyingJob(context: TestContext) {
-  const cluster = await aCluster(context, { task: 'videoClassification' });
+  const cluster = await aCluster(context, { task: 'videoClassification', preprocessing: { replicas: 3 } });
   const coordinator = await scriptedCoordinator(context, cluster.job);
   coordinator.report({ ...whileCopying(), trainerNeeds });
   return {

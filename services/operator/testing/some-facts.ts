@@ -103,7 +103,7 @@ const defaultStatus: CoordinatorStatus = {
 
 /** A job that may have preprocessing pods. */
 export function aVideoJob(changes: Partial<JobSpec> = {}, status?: FineTuneJobStatus): FineTuneJob {
-  return aJob({ task: 'videoClassification', ...changes }, status);
+  return aJob({ task: 'videoClassification', trainers: { ...aJob().spec.trainers, gpus: 1 }, ...changes }, status);
 }
 
 export type Copying = Partial<NonNullable<CoordinatorStatus['preprocessing']>>;
