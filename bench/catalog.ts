@@ -302,6 +302,11 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       accumulates: true,
       load: async () => (await import('./large-video/large-video.ts')).benchLargeVideo,
     },
+    phases: {
+      summary: 'The planned and the measured time of each phase of a video job',
+      options: { datasets: 'a folder of MP4 videos of 10 s', images: '640 (clips)', folder: 'keeps the logs' },
+      load: async () => (await import('./large-video/phases.ts')).benchPhases,
+    },
     'video-plan': {
       summary: 'The planned GPU hours of a job on 250,000 videos',
       note: 'Uses the decoding times that the copies benchmark has stored.',

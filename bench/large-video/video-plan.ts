@@ -3,7 +3,6 @@
 
 import assert from 'node:assert/strict';
 import { s3Environment } from '@thaw/common/environment/s3-environment.ts';
-import { gpuFeeding } from '@thaw/plan/gpu-feeding.ts';
 import { type GpuJobTime, gpuJobTime } from '@thaw/plan/gpu-job-time.ts';
 import { sampleWork } from '@thaw/plan/gpu-pass-time.ts';
 import { defaultHardware } from '@thaw/plan/gpu-step-time.ts';
@@ -16,10 +15,8 @@ import { withBucket } from './scenarios.ts';
 
 export interface VideoPlanResult extends GpuJobTime {
   readonly clips: number;
-  /** The bytes that feature extraction stores. */
+  /** The bytes of the compact copies. */
   readonly storedBytes: number;
-  /** The CPU cores that would keep the GPU busy during feature extraction. */
-  readonly passCores: number;
 }
 
 const model = { source: 'hf:facebook/vjepa2-vitl-fpc64-256' };
@@ -44,9 +41,9 @@ export async function benchVideoPlan(): Promise<VideoPlanResult[]> {
   const prepared = {
     ...indexed,
     decodeSeconds: originals.passSeconds,
-    copySeconds: { making: copies.passSeconds, reading: copies.epochSeconds },
+    copySeconds: { making: copies.passSeconds - copies.epochSeconds, reading: copies.epochSeconds },
   };
   const work = sampleWork(prepared, hardware);
   const time = gpuJobTime(prepared, { ...hardware, gpus: 1, placement: 'nodes', work });
-  return [{ clips: dataset.clips, storedBytes: work.storedBytes, passCores: gpuFeeding(prepared).cores, ...time }];
+  return [{ clips: dataset.clips, storedBytes: work.copying.storedBytes, ...time }];
 }

@@ -21,6 +21,12 @@ export function defersTestSet(job: ResolvedJob): boolean {
 }
 
 /**
+ * The pass reads one in this many samples of a deferred test set. That exceeds the default limit on bad samples, so an
+ * unreadable set fails the job early.
+ */
+export const checkedTestStride = 12;
+
+/**
  * Whether long recordings may be downloaded in parts. A web server may ignore byte ranges, and center sampling may decode
  * from a file's start.
  */

@@ -9,12 +9,13 @@ import { peakFlops } from './gpu-times.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { timesAt, typicalMacsPerSecond } from './time-estimates.ts';
 
-export function engineTimes(prepared: PreparedJob): EstimatedTimes {
+/** `pods` is the number of preprocessing pods. */
+export function engineTimes(prepared: PreparedJob, pods = 0): EstimatedTimes {
   const { job, plan } = prepared;
   const planned = { ...prepared, samples: plan.samples, ...(plan.windows && { windows: plan.windows }) };
   if (job.trainers.gpus === 0) return timesAt(planned, typicalMacsPerSecond(job));
   const times = timesAt(planned, peakFlops(job.trainers) / 2);
   const oneGpu = { ...defaultHardware, gpus: 1, placement: 'nodes' } as const;
-  const inputSeconds = Math.max(...Object.values(passTimes(prepared, sampleWork(prepared, oneGpu), oneGpu)));
+  const inputSeconds = Math.max(...Object.values(passTimes(prepared, sampleWork(prepared, oneGpu), oneGpu, pods)));
   return { ...times, inputSeconds, shardOverheadSeconds: hostCosts.secondsPerShard };
 }

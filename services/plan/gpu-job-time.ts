@@ -1,6 +1,7 @@
-// Estimates a GPU job from the command to the exported model: startup, the extraction pass on all trainers, each stage on
+// Estimates a GPU job from the command to the exported model: startup, preprocessing, the extraction pass on all trainers, each stage on
 // its fastest number of them, and the export. Pure.
 
+import { deviceBatchSize, evaluationPartCount, joinsBlocks } from '@thaw/common/data/evaluation-parts.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
@@ -16,7 +17,10 @@ import { stateVectors } from './gpu-memory.ts';
 import {
   decodingCores,
   type PassTimes,
+  type PreprocessingTime,
   passTimes,
+  podsOf,
+  preprocessingTime,
   type SampleWork,
   type StageFeatures,
   transferSeconds,
@@ -34,8 +38,12 @@ export interface GpuJobTime<Stage extends GpuStageTime = GpuStageTime> {
   readonly shards: number;
   /** train.microBatch; a stage may override it. */
   readonly microBatch: number;
-  /** The whole job: its startup, its stages and the export. */
+  /** The whole job: its startup, its preprocessing, its stages and the export. */
   readonly seconds: number;
+  /** The time for which trainers run, times their number. They start after the listing and the preprocessing. */
+  readonly gpuHours: number;
+  /** Null if the trainers make the compact copies, or if there are none. */
+  readonly preprocessing: PreprocessingTime | null;
   /** Listing the dataset, loading the model and the determinism check. */
   readonly startSeconds: number;
   /** The longest of these is part of the first stage's `featureSeconds`. */
@@ -54,7 +62,7 @@ export interface GpuStageTime extends StepTime {
   readonly localSteps: number;
   /** The expected number of steps. It is below the stage's maximum if the stage can stop early. */
   readonly steps: number;
-  /** Computing the features, and sending them to the trainers that own their shards. */
+  /** Computing the features, a head search, and sending the features to the owners of their shards. */
   readonly featureSeconds: number;
   /** Validating one epoch. Its state is stored in the background. */
   readonly epochEndSeconds: number;
@@ -71,12 +79,17 @@ export function gpuJobTime(prepared: PreparedJob, group: GpuGroup): GpuJobTime {
   const { job, graph, plan } = prepared;
   const stageModels = regularStages(job.stages).map((_, index) => stageTimes(prepared, index, group));
   const weightBytes = 4 * parametersOf(graph.layers);
-  const fixedSeconds = fixedStartSeconds(prepared, group);
+  const listSeconds =
+    sumOf(Object.values(plan.samples)) * jobCosts.listSecondsPerSample[prepared.remote ? 'remote' : 'local'];
+  const [fixedSeconds, preprocessing] = [
+    listSeconds + fixedStartSeconds(prepared, group),
+    preprocessingTime(prepared, group.work, group),
+  ];
   const sendSeconds = Math.max(
     weightBytes * jobCosts.startSecondsPerWeightByte,
     transferSeconds(weightBytes, 'coordinator', group),
   );
-  const testSeconds = plan.samples.test * evaluationSeconds(prepared, stageModels.length - 1, group);
+  const testSeconds = evaluationSeconds(prepared, stageModels.length - 1, { ...group, samples: plan.samples.test });
   const timeOn = (gpus: number): GpuJobTime => {
     // The trainers get the weights one after another, and each starts to extract features when it has them.
     const startSeconds = fixedSeconds + ((gpus + 1) / 2) * (jobCosts.startSecondsPerTrainer + sendSeconds);
@@ -85,12 +98,15 @@ export function gpuJobTime(prepared: PreparedJob, group: GpuGroup): GpuJobTime {
     const endSeconds =
       Math.max(testSeconds, decodingSeconds) / (stages.at(-1)?.fastest.trainers ?? 1) +
       weightBytes * jobCosts.exportSecondsPerWeightByte;
+    const seconds = startSeconds + sumOf(stages.map((stage) => stage.seconds)) + endSeconds;
     return {
       shards: job.data.shards,
       microBatch: job.train.microBatch,
-      seconds: startSeconds + sumOf(stages.map(({ seconds }) => seconds)) + endSeconds,
+      seconds: seconds + (preprocessing?.seconds ?? 0),
+      gpuHours: (group.gpus * (seconds - listSeconds)) / 3600,
+      preprocessing,
       startSeconds,
-      passSeconds: passTimes(prepared, group.work, { ...group, gpus }),
+      passSeconds: passTimes(prepared, group.work, { ...group, gpus }, preprocessing?.pods ?? 0),
       stages,
       endSeconds,
     };
@@ -112,8 +128,11 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
   const stepOnAll = stepOn(group);
   const steps = Math.round(expectedSteps(plan, index === 0));
   const epochs = Math.ceil(steps / plan.stepsPerEpoch);
-  const validationSeconds =
-    stageSamples(prepared.plan.samples, stage).validation * evaluationSeconds(prepared, index, group);
+  const secondsFor = (samples = 0): number => evaluationSeconds(prepared, index, { ...group, samples });
+  const validationSeconds = secondsFor(stageSamples(prepared.plan.samples, stage).validation);
+  const subsets = plan.subset ? Math.floor(steps / plan.subset.everySteps) : 0;
+  const otherValidationSeconds =
+    (plan.validatesStart ? validationSeconds : 0) + subsets * secondsFor(plan.subset?.samples);
   const timeOn = (trainers: number): GpuStageTime => {
     const members = { ...group, gpus: trainers };
     const [step, share] = [stepOn(members), largestShare(prepared, trainers)];
@@ -141,15 +160,29 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
       input,
       bottleneck: bottleneckOf(input, trainingSeconds),
       cores: 1 + Math.ceil((decoding * decodingCores(members)) / gpuSeconds),
-      seconds: featureSeconds + steps * stepSeconds + epochs * epochEndSeconds + stageEndSecondsOf(planned),
+      seconds:
+        featureSeconds +
+        steps * stepSeconds +
+        epochs * epochEndSeconds +
+        otherValidationSeconds / trainers +
+        stageEndSecondsOf(planned),
     };
   };
   const choices = Array.from({ length: Math.min(group.gpus, prepared.job.data.shards) }, (_, i) => timeOn(i + 1));
   return (gpus) => {
     const best = fastest(choices.slice(0, gpus));
-    const pass = index === 0 ? Math.max(...Object.values(passTimes(prepared, group.work, { ...group, gpus }))) : 0;
+    if (index > 0) return best;
+    const times = passTimes(prepared, group.work, { ...group, gpus }, podsOf(prepared, group));
+    const pass = Math.max(...Object.values(times)) + searchSeconds(prepared, gpus);
     return { ...best, featureSeconds: pass + best.featureSeconds, seconds: pass + best.seconds };
   };
+}
+
+/** One trainer scores each depth of a head search, while its GPU waits. */
+function searchSeconds({ plan: { headSearch } }: PreparedJob, gpus: number): number {
+  return headSearch
+    ? Math.ceil(headSearch.cuts.length / gpus) * headSearch.samples ** 2 * jobCosts.searchSecondsPerPair
+    : 0;
 }
 
 function bottleneckOf({ seconds }: EpochInput, trainingSeconds: number): GpuStageTime['bottleneck'] {
@@ -160,26 +193,29 @@ function bottleneckOf({ seconds }: EpochInput, trainingSeconds: number): GpuStag
   return download > cache ? 'download' : 'cache';
 }
 
-/** The part of the startup that does not depend on the number of trainers. */
+/** The part of a trainer's startup that does not depend on their number. */
 function fixedStartSeconds(prepared: PreparedJob, { slowdowns }: Hardware): number {
-  const { graph, plan, remote, stages } = prepared;
-  const listSeconds = sumOf(Object.values(plan.samples)) * jobCosts.listSecondsPerSample[remote ? 'remote' : 'local'];
+  const { graph, stages } = prepared;
   const frozenSeconds = stages.map(
     ({ partition }, index) => gpuInferenceSeconds(prepared, partition.prefix) * (slowdowns?.[index]?.frozen ?? 1),
   );
   const compileSeconds = prepared.job.trainers.compile ? compiledCosts.startSeconds : 0;
-  return (
-    jobCosts.startSeconds +
-    compileSeconds +
-    listSeconds +
-    probedBlocks * blockSizeOf(graph) * Math.max(...frozenSeconds)
-  );
+  return jobCosts.startSeconds + compileSeconds + probedBlocks * blockSizeOf(graph) * Math.max(...frozenSeconds);
 }
 
-/** Seconds to evaluate one sample from its cached features. */
-function evaluationSeconds(prepared: PreparedJob, index: number, { slowdowns }: Hardware): number {
-  const { partition } = prepared.stages[index] as PreparedStage;
-  return gpuInferenceSeconds(prepared, partition.suffix, slowdowns?.[index]?.backward);
+/** Seconds to evaluate a split from its cached features, in the batches that a trainer uses. */
+function evaluationSeconds(
+  prepared: PreparedJob,
+  index: number,
+  { slowdowns, samples }: Hardware & { samples: number },
+): number {
+  const { job, graph, plan } = prepared;
+  const { stage, partition } = prepared.stages[index] as PreparedStage;
+  const blockSize = blockSizeOf(graph);
+  const partSamples = samples / Math.max(1, evaluationPartCount(samples, blockSize, job));
+  const isJoined = joinsBlocks(partition.suffix, job.trainers.compile === true) && !plan.windows;
+  const batchSize = isJoined ? deviceBatchSize(partSamples, blockSize, stage.microBatch) : blockSize;
+  return samples * gpuInferenceSeconds(prepared, partition.suffix, slowdowns?.[index]?.backward, batchSize);
 }
 
 /** The job waits for a stage's last state to be stored. */

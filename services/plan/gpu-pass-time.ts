@@ -5,7 +5,7 @@ import { splitNames } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { isCachedEarlier, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
-import { defersTestSet, readsRecordingParts } from '@thaw/job/remote-data.ts';
+import { checkedTestStride, defersTestSet, readsRecordingParts } from '@thaw/job/remote-data.ts';
 import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { jobCosts } from '@thaw/schedule/cost-constants.ts';
 import { regularStages, stageSamples } from '@thaw/schedule/resolved-stage.ts';
@@ -17,18 +17,24 @@ import { copySecondsOf, decodeSecondsOf } from './gpu-feeding.ts';
 import { type GpuLayout, type Hardware, topologyOf } from './gpu-step-time.ts';
 import { gpuInferenceSeconds, inputValues, readsFeatures } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import { podCoresOf, preprocessingPods } from './preprocessing-pods.ts';
 import { viewsUsed } from './trainer-needs.ts';
 
 /** The seconds that each part of the pass would take alone. */
 export type PassTimes = Readonly<Record<'download' | 'decoding' | 'frozenLayers' | 'storing', number>>;
 
-/** The work on a job's samples, which does not depend on its batches or trainers. */
-export interface SampleWork {
+interface PassWork {
   readonly fileBytes: number;
   /** CPU time. */
   readonly decodeSeconds: number;
-  /** The bytes that the pass stores, for all stages. */
+  /** The bytes that are stored, for all stages. */
   readonly storedBytes: number;
+}
+
+/** The work on a job's samples, which does not depend on its batches or trainers. */
+export interface SampleWork extends PassWork {
+  /** The part of that work that makes the compact copies, which preprocessing pods can take over. */
+  readonly copying: PassWork;
   /** The CPU time to decode the test set at the end, unless the pass has cached it for the last stage. */
   readonly testDecodeSeconds: number;
   readonly stages: readonly StageFeatures[];
@@ -55,10 +61,13 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
   const { train, validation, test } = plan.windows ?? plan.samples;
   const tested = totalTestViews(job, plan.samples) || test;
   const isDeferred = defersTestSet(job);
-  const rowsOf = ({ stage, plan }: PreparedStage): number => {
-    const own = stageSamples({ train, validation }, stage);
-    if (stage.readsCopies) return own.train + own.validation;
-    return own.train * viewsUsed(prepared, plan) + own.validation + (isDeferred ? 0 : tested);
+  const passTested = isDeferred ? Math.ceil(tested / checkedTestStride) : tested;
+  const rowsOf = (planned: PreparedStage): number => {
+    const own = stageSamples({ train, validation }, planned.stage);
+    if (planned.stage.readsCopies && !readsFeatures(prepared, planned)) return own.train + own.validation;
+    // The head search has its own samples, few of which are in a part of the data.
+    const searched = planned.stage.sampleLimit ? (plan.headSearch?.samples ?? 0) : 0;
+    return own.train * viewsUsed(prepared, planned.plan) + own.validation + searched + passTested;
   };
   const [decodeSeconds, copySeconds] = [decodeSecondsOf(prepared) ?? 0, copySecondsOf(prepared)];
   const cuts = widestCuts(graph, job.stages);
@@ -88,36 +97,89 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
       epochBytes: (own.train + own.validation) * rowBytes,
       precedingBytes,
       isReused,
-      viewSeconds: copying ? epochRows * copying.reading : 0,
+      viewSeconds: copying && !hasFeatures ? epochRows * copying.reading : 0,
       uncached: {
-        frozenSeconds: epochRows * rowSeconds,
-        decodeSeconds: epochRows * (copying ? copying.making : decodeSeconds),
+        frozenSeconds: (own.train + own.validation) * rowSeconds,
+        decodeSeconds: (own.train + own.validation) * (copying ? copying.making : decodeSeconds),
         fileBytes: shuffledBytes * epochShare,
       },
     };
   });
-  const copyingSeconds = copySeconds ? epochRows * (copySeconds.making - decodeSeconds) : 0;
+  const copying = {
+    fileBytes: copySeconds ? fileBytes * epochShare : 0,
+    decodeSeconds: epochRows * (copySeconds?.making ?? 0),
+    storedBytes: epochRows * copySizes(prepared).bytesPerSample,
+  };
+  const first = prepared.stages[0] as PreparedStage;
+  const rows = first.stage.readsCopies && !readsFeatures(prepared, first) ? 0 : rowsOf(first);
+  const copiedRows = first.stage.readsCopies ? Math.max(0, rows - passTested) : 0;
+  const originalShare =
+    (first.stage.readsCopies ? 0 : epochShare) + ((rows && passTested / tested) || 0) * (1 - epochShare);
   const last = regularStages(job.stages).at(-1);
   return {
-    fileBytes: fileBytes * (isDeferred ? epochShare : 1),
-    decodeSeconds: rowsOf(prepared.stages[0] as PreparedStage) * decodeSeconds + copyingSeconds,
+    fileBytes: copying.fileBytes + fileBytes * originalShare,
+    decodeSeconds:
+      copying.decodeSeconds + copiedRows * (copySeconds?.reading ?? 0) + (rows - copiedRows) * decodeSeconds,
+    copying,
     testDecodeSeconds: last?.readsCopies || last?.views === 'fresh' ? tested * decodeSeconds : 0,
     storedBytes: storedBytes(),
     stages,
   };
 }
 
-export function passTimes(prepared: PreparedJob, work: SampleWork, group: Hardware & GpuLayout): PassTimes {
+/** `pods` is the number of preprocessing pods that have made the copies. */
+export function passTimes(
+  prepared: PreparedJob,
+  work: SampleWork,
+  group: Hardware & GpuLayout,
+  pods: number,
+): PassTimes {
+  const rest = (part: keyof PassWork): number => work[part] - (pods > 0 ? work.copying[part] : 0);
   return {
-    download: transferSeconds(work.fileBytes, prepared.remote ? 'bucket' : 'coordinator', group),
-    decoding: work.decodeSeconds / (decodingCores(group) * group.gpus),
+    download: transferSeconds(rest('fileBytes'), prepared.remote ? 'bucket' : 'coordinator', group),
+    decoding: rest('decodeSeconds') / (decodingCores(group) * group.gpus),
     frozenLayers: (work.stages[0]?.frozenSeconds ?? 0) / group.gpus,
     storing: transferSeconds(
-      Math.min(work.storedBytes, storeBytesOf(prepared, group)),
+      Math.min(rest('storedBytes'), storeBytesOf(prepared, group)),
       featureStoreOf(prepared),
       group,
     ),
   };
+}
+
+export interface PreprocessingTime {
+  readonly pods: number;
+  /** Of all pods together. */
+  readonly cores: number;
+  readonly seconds: number;
+  readonly coreHours: number;
+}
+
+/** The number of preprocessing pods. A job on one machine has none. */
+export function podsOf(prepared: PreparedJob, { gpus, placement }: GpuLayout): number {
+  return placement === 'nodes' ? preprocessingPods(prepared, gpus) : 0;
+}
+
+/** Each pod is assumed to have a node's link to itself. Null if the trainers make the copies. */
+export function preprocessingTime(
+  prepared: PreparedJob,
+  { copying }: SampleWork,
+  group: Hardware & GpuLayout,
+): PreprocessingTime | null {
+  const pods = podsOf(prepared, group);
+  if (pods === 0) return null;
+  const [cores, nodes] = [
+    pods * podCoresOf(prepared),
+    { ...group, topology: { ...group.topology, trainersPerNode: 1 }, gpus: pods },
+  ];
+  const seconds =
+    jobCosts.preprocessorStartSeconds +
+    Math.max(
+      copying.decodeSeconds / cores,
+      transferSeconds(copying.fileBytes, prepared.remote ? 'bucket' : 'coordinator', nodes),
+      transferSeconds(copying.storedBytes, featureStoreOf(prepared), nodes),
+    );
+  return { pods, cores, seconds, coreHours: (cores * seconds) / 3600 };
 }
 
 export function decodingCores(group: Hardware & GpuLayout): number {

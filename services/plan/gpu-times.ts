@@ -21,8 +21,12 @@ import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 const floatBytes = 4;
 
 /** Seconds per sample for inference through these layers, in blocks. `slowdown` applies to the kernels. */
-export function gpuInferenceSeconds(prepared: PreparedJob, paths: readonly string[], slowdown = 1): number {
-  const blockSize = blockSizeOf(prepared.graph);
+export function gpuInferenceSeconds(
+  prepared: PreparedJob,
+  paths: readonly string[],
+  slowdown = 1,
+  blockSize = blockSizeOf(prepared.graph),
+): number {
   return (slowdown * forwardSeconds(prepared, paths, blockSize) + hostCosts.secondsPerBlock) / blockSize;
 }
 

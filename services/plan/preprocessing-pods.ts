@@ -29,16 +29,17 @@ export function canPreprocess({ job, defaults }: Pick<PreparedJob, 'job' | 'defa
   return defaults >= 7 && extractsFromCopies(job);
 }
 
-/** Null if the trainers make the copies. `trainers` is the number that the job starts with. */
-export function preprocessingPlan(
-  prepared: PreparedJob,
-  trainers = prepared.job.trainers.replicas,
-): PreprocessingPlan | null {
-  if (!canPreprocess(prepared)) return null;
+/** 0 if the trainers make the copies. `trainers` is the number that the job starts with. */
+export function preprocessingPods(prepared: PreparedJob, trainers = prepared.job.trainers.replicas): number {
+  if (!canPreprocess(prepared)) return 0;
+  return prepared.preprocessing?.replicas ?? (prepared.job.trainers.gpus > 0 ? advisedPods(prepared, trainers) : 0);
+}
+
+/** Null if the trainers make the copies. */
+export function preprocessingPlan(prepared: PreparedJob): PreprocessingPlan | null {
   const { job, plan, manifest, preprocessing: given } = prepared;
-  const samples = plan.samples.train + plan.samples.validation;
+  const [pods, samples] = [preprocessingPods(prepared), plan.samples.train + plan.samples.validation];
   const trainerCores = job.trainers.gpus > 0 ? defaultTopology.coresPerTrainer : job.trainers.threads;
-  const pods = given?.replicas ?? (job.trainers.gpus > 0 ? advisedPods(prepared, samples, trainers) : 0);
   if (pods === 0) return null;
   return {
     pods,
@@ -47,15 +48,23 @@ export function preprocessingPlan(
     scratchBytes: temporaryBytes + downloadScratchBytes(manifest),
     samples,
     chunks: Math.max(chunkCount(samples, podCores), Math.ceil(samples / chunkSamplesMax)),
-    seconds: (samples * (copySecondsOf(prepared)?.making ?? 0)) / (pods * podCores),
+    seconds: (samples * (copySecondsOf(prepared)?.making ?? 0)) / (pods * podCoresOf(prepared)),
     trainerCores,
     timeoutSeconds: given?.timeoutSeconds ?? timeoutSecondsDefault,
     bucketRetrySeconds: job.bucket?.retrySeconds ?? bucketRetrySecondsDefault,
   };
 }
 
+/** The cores on which one pod decodes. */
+export function podCoresOf({ preprocessing }: PreparedJob): number {
+  const { limits, requests } = preprocessing?.resources ?? {};
+  const cpu = String(limits?.cpu ?? requests?.cpu ?? podCores);
+  return Math.max(1, Math.floor(Number.parseFloat(cpu) / (cpu.endsWith('m') ? 1000 : 1)));
+}
+
 /** The pods get twice the cores that the trainers would have, so that the job also ends sooner. */
-function advisedPods(prepared: PreparedJob, samples: number, trainers: number): number {
+function advisedPods(prepared: PreparedJob, trainers: number): number {
+  const samples = prepared.plan.samples.train + prepared.plan.samples.validation;
   const { coresPerTrainer } = defaultTopology;
   const seconds = samples * (typicalCopySeconds(prepared)?.making ?? 0);
   if (seconds / coresPerTrainer < workSecondsMin.gpu) return 0;

@@ -7,6 +7,7 @@ import { engineTimes } from './engine-times.ts';
 import { gpuBytesNeeded } from './gpu-batches.ts';
 import { stageSecondsByTrainers } from './gpu-step-time.ts';
 import { type PreparedJob, withoutCompilation } from './prepared-job.ts';
+import { preprocessingPods } from './preprocessing-pods.ts';
 import { withCandidate } from './stage-tensors.ts';
 import { hasTypicalSpeed } from './time-estimates.ts';
 import { unfreezingCost, unfreezingText } from './unfreezing-cost.ts';
@@ -18,7 +19,8 @@ export function runEstimates(
   head?: HeadCandidate,
 ): RunEstimates {
   const prepared = head ? withCandidate(planned, head) : planned;
-  const [times, unfreezing, opByOp] = [engineTimes(prepared), unfreezingCost(prepared), withoutCompilation(prepared)];
+  const times = engineTimes(prepared, launched ? 0 : preprocessingPods(prepared));
+  const [unfreezing, opByOp] = [unfreezingCost(prepared), withoutCompilation(prepared)];
   // Trainers keep the weights of the blocks that the search has dropped.
   const droppedBytes = Float32Array.BYTES_PER_ELEMENT * (backboneParameters(planned) - backboneParameters(prepared));
   return {

@@ -10,8 +10,12 @@ import { videoRules } from '@thaw/job/rules/video-recipe.ts';
 import { writeDeepClipModel } from '../../test/support/fixtures/clip-models.ts';
 import { writeFlashClips } from '../../test/support/fixtures/flash-clips.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { gpuJobTime } from './gpu-job-time.ts';
+import { sampleWork } from './gpu-pass-time.ts';
+import { defaultHardware, type Placement } from './gpu-step-time.ts';
 import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
+import { preprocessingPods } from './preprocessing-pods.ts';
 
 const folder = await temporaryFolder({ after });
 
@@ -131,4 +135,37 @@ it('no rule changes a value that another rule of the recipe has set', async () =
   );
   assert.ok(paths.length > 20);
   assert.deepEqual(paths, [...new Set(paths)]);
+});
+
+it('preprocessing pods take the decoding off the GPUs of a large job on a cluster', async () => {
+  const large = await prepare(20_000, 'trainers.gpus=1');
+  const samples = { train: 230_000, validation: 10_000, test: 10_000 };
+  const prepared = { ...large, plan: { ...large.plan, samples }, copySeconds: { making: 1.5, reading: 0.1 } };
+  const timeOf = (job: PreparedJob, placement: Placement) =>
+    gpuJobTime(job, { ...defaultHardware, gpus: 1, placement, work: sampleWork(job, defaultHardware) });
+  const [withPods, without] = [
+    timeOf(prepared, 'nodes'),
+    timeOf({ ...prepared, preprocessing: { replicas: 0 } }, 'nodes'),
+  ];
+  assert.deepEqual([withPods.preprocessing?.pods, Math.round(Number(withPods.preprocessing?.coreHours))], [40, 100]);
+  assert.equal((without.gpuHours - withPods.gpuHours).toFixed(1), (100 / 8).toFixed(1));
+  assert.deepEqual([without.preprocessing, timeOf(prepared, 'machine').preprocessing], [null, null]);
+});
+
+it('only a large GPU job has preprocessing pods by default, and a job that cannot use them is warned', async () => {
+  const asked = 'preprocessing.replicas=2';
+  const jobs = [
+    await prepare(1000, 'trainers.gpus=1'),
+    await prepare(20_000),
+    await prepare(1000, asked),
+    await prepare(1000, asked, 'defaults=6'),
+    await prepare(1000, asked, 'train.schedule.preset=linear-probe'),
+  ];
+  const isWarned = ({ plan }: PreparedJob) =>
+    plan.warnings?.some((one) => one.startsWith('spec.preprocessing')) ?? false;
+  assert.deepEqual(
+    jobs.map((job) => preprocessingPods(job)),
+    [0, 0, 2, 0, 0],
+  );
+  assert.deepEqual(jobs.map(isWarned), [false, false, false, true, true]);
 });

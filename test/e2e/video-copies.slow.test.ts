@@ -24,7 +24,7 @@ const [checkedClips, blockSize] = [24, 32];
 const headSteps = (2 * trainClips) / 8;
 const noCache = { cache: { memory: '0', disk: '0' } };
 const jobWith = (train: object = {}) => ({
-  defaults: 7,
+  defaults: 6,
   data: { source: 's3://data/clips', shards: 4 },
   train: { microBatch: 2, localSteps: 2, schedule: { preset: 'lp-lora', epochs: 2 }, ...train },
 });
@@ -44,7 +44,7 @@ async function outcomeOf({ out }: Run) {
   const losses = stages.flatMap(({ history }) =>
     history.map(({ loss, stateDigest, validation }) => [loss, stateDigest, validation]),
   );
-  assert.equal(losses.length, 4);
+  assert.deepEqual([stages.length, stages[1]?.history.length], [2, 2]);
   return { weightsDigest, badSamples, losses };
 }
 
@@ -57,7 +57,7 @@ async function scaleAndKill(job: HostedJob): Promise<void> {
   await job.replaceTrainer();
 }
 
-describe('a LoRA stage on compact copies', { skip: await skipWithoutEngine() }, () => {
+describe('a LoRA stage on compact copies, with defaults 6', { skip: await skipWithoutEngine() }, () => {
   let stored: Run;
 
   before(async () => {
@@ -65,9 +65,9 @@ describe('a LoRA stage on compact copies', { skip: await skipWithoutEngine() }, 
     stored = await runWith({ trainers: noCache });
   });
 
-  it('decodes each video once', () => {
-    // The pass also checks one test video, which is decoded again unless the stage is rolled back.
-    assert.ok([0, 1].includes(decodedClips(stored) - clips - checkedClips), `${decodedClips(stored)}`);
+  it('decodes each video once for its features, and once for its copy', () => {
+    const once = decodedClips(stored) - (clips - testClips);
+    assert.ok([0, 1].includes(once - clips - checkedClips), `${decodedClips(stored)}`);
   });
 
   it('stores the copies of samples that are mixed at the input', async () => {
@@ -75,29 +75,13 @@ describe('a LoRA stage on compact copies', { skip: await skipWithoutEngine() }, 
     assert.equal(decodedClips(run), clips + checkedClips);
   });
 
-  it('reuses the copies of an earlier job', async () => {
+  it('reuses the copies of an earlier job, and makes them if that stored only features', async () => {
     const again = await runWith({ workspace: stored.workspace, fields: jobWith({ seed: 7 }), trainers: noCache });
     assert.ok(decodedClips(again) <= checkedClips + blockSize + testClips, `${decodedClips(again)}`);
-  });
-
-  it('has the same result with preprocessing pods, through a kill and a restart of the coordinator', async () => {
-    const hasMade = (copies: number) => (job: HostedJob) =>
-      job.until(({ preprocessing }) => (preprocessing?.samplesDone ?? 0) >= copies);
-    const run = await runWith({
-      fields: { ...jobWith(), preprocessing: { replicas: 2 } },
-      trainers: noCache,
-      async whilePreprocessing(job) {
-        const { progress } = await hasMade(1)(job);
-        assert.deepEqual([progress?.outlook?.operation, progress?.outlook?.samplesPlanned], ['Preprocessing', 104]);
-        await job.replacePreprocessor();
-        await job.restartCoordinator();
-        await hasMade(clips - testClips)(job);
-        assert.ok((await job.decodes('preprocessor')) < 1.25 * clips, `${await job.decodes('preprocessor')}`);
-      },
-    });
-    // The trainer compares two copies, and the pass checks one test video.
-    assert.ok(decodedClips(run) <= checkedClips + 2 + testClips + 1, `${decodedClips(run)}`);
-    assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
+    const { workspace } = await runWith({ fields: jobWith({ schedule: { preset: 'linear-probe', epochs: 2 } }) });
+    const later = await runWith({ workspace, trainers: noCache });
+    assert.ok(decodedClips(later) <= clips + checkedClips + blockSize, `${decodedClips(later)}`);
+    assert.deepEqual(await outcomeOf(later), await outcomeOf(stored));
   });
 
   it('has the same result without a store', async () => {
@@ -120,5 +104,44 @@ describe('a LoRA stage on compact copies', { skip: await skipWithoutEngine() }, 
     };
     const run = await runWith({ trainers: { cache: { shared: 's3://data/features' } }, disturb });
     assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
+  });
+});
+
+describe('a job whose stages all read compact copies', { skip: await skipWithoutEngine() }, () => {
+  const fields = { ...jobWith(), defaults: 7 };
+  let stored: Run;
+
+  before(async () => {
+    await writeClipModel(path.join(folder, 'model'), 'V-JEPA 2');
+    stored = await runWith({ fields });
+  });
+
+  it('decodes each video once', () => {
+    // The pass also checks one test video, which is decoded again unless the stage is rolled back.
+    assert.ok([0, 1].includes(decodedClips(stored) - clips - checkedClips), `${decodedClips(stored)}`);
+  });
+
+  it('has the same result with preprocessing pods, through a kill and a restart of the coordinator', async () => {
+    const hasMade = (copies: number) => (job: HostedJob) =>
+      job.until(({ preprocessing }) => (preprocessing?.samplesDone ?? 0) >= copies);
+    const run = await runWith({
+      fields: { ...fields, preprocessing: { replicas: 2 } },
+      async whilePreprocessing(job) {
+        const { progress } = await hasMade(1)(job);
+        assert.deepEqual([progress?.outlook?.operation, progress?.outlook?.samplesPlanned], ['Preprocessing', 104]);
+        await job.replacePreprocessor();
+        await job.restartCoordinator();
+        await hasMade(clips - testClips)(job);
+        assert.ok((await job.decodes('preprocessor')) < 1.25 * clips, `${await job.decodes('preprocessor')}`);
+      },
+    });
+    // The trainer compares two copies, and the pass checks one test video.
+    assert.ok(decodedClips(run) <= checkedClips + 2 + testClips + 1, `${decodedClips(run)}`);
+    assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
+  });
+
+  it('is refused if the copies do not fit in the workspace', async () => {
+    const run = runWith({ fields, storeBytes: 8e5, trainers: noCache });
+    await assert.rejects(run, /\[JobInvalid\] spec\.workspace: .* 1Gi free/);
   });
 });

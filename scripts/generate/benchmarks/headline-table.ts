@@ -32,7 +32,7 @@ function costRows(plans: readonly VideoPlanResult[], roofline: readonly Roofline
   return [
     [
       `GPU hours for ${grouped(plan.clips)} videos at 720p, **estimated** for an A100 with 8 cores`,
-      hours(plan.seconds),
+      hours(3600 * plan.gpuHours),
       'not estimated',
       versionsOf(plan),
     ],

@@ -83,22 +83,31 @@ function headTable(results: readonly LargeVideoResult[]): string {
 }
 
 export function videoPlanTable(results: readonly VideoPlanResult[]): string {
-  const { startSeconds, passSeconds, passCores, stages, endSeconds, storedBytes } = found(results, () => true);
+  const { startSeconds, passSeconds, preprocessing, stages, endSeconds, storedBytes, seconds, gpuHours } = found(
+    results,
+    () => true,
+  );
   const longest = Math.max(...Object.values(passSeconds));
   const [limit] = found(Object.entries(passSeconds), ([, time]) => time === longest);
   const stageRows = stages.map((stage, index) => [
     `Stage \`${stage.name}\``,
     hours(stage.seconds - (index === 0 ? longest : 0)),
     stage.bottleneck,
-    stage.cores,
     `${gigabytes(stage.input.fetchedBytes)} per epoch`,
   ]);
   return tableOf(
-    ['Part', 'GPU hours', 'Bottleneck', 'Cores that keep the GPU busy', 'Workspace traffic'],
+    ['Part', 'Time', 'Bottleneck', 'Workspace traffic'],
     [
-      ['Feature extraction', hours(longest), limit, passCores, `${gigabytes(storedBytes)} written`],
+      [
+        `Preprocessing, without a GPU: ${Math.round(preprocessing?.coreHours ?? 0)} core hours on ${preprocessing?.pods} pods`,
+        hours(preprocessing?.seconds ?? 0),
+        'decoding',
+        `${gigabytes(storedBytes)} written`,
+      ],
+      ['Feature extraction', hours(longest), limit === 'frozenLayers' ? 'frozen layers' : limit, ''],
       ...stageRows,
-      ['Startup, test and export', hours(startSeconds + endSeconds), '', '', ''],
+      ['Startup, test and export', hours(startSeconds + endSeconds), '', ''],
+      [`**Total: ${gpuHours.toFixed(1)} GPU hours**`, hours(seconds), '', ''],
     ],
   );
 }

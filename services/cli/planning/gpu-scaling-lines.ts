@@ -64,6 +64,11 @@ function tableLines(scaling: GpuScaling, placement: Placement): string[] {
       ...(estimates.some((one) => isStreamed(stage(one))) ? inputRows(stage) : []),
     ];
   });
+  const preprocessingRows = [
+    timeRow('  preprocessing', ({ configured }) => configured.preprocessing?.seconds ?? 0),
+    row('    pods without GPUs', ({ configured }) => configured.preprocessing?.pods ?? 0),
+    row('    core hours', ({ configured }) => hoursText(configured.preprocessing?.coreHours ?? 0)),
+  ];
   const advisedRows = [
     timeRow('as advised', ({ advised }) => advised.seconds),
     row('  data.shards', ({ advised }) => advised.shards),
@@ -73,6 +78,8 @@ function tableLines(scaling: GpuScaling, placement: Placement): string[] {
   return [
     row(`GPUs ${placementNames[placement]}`, ({ gpus }) => gpus),
     timeRow('as configured', ({ configured }) => configured.seconds),
+    row('  GPU hours', ({ configured }) => hoursText(configured.gpuHours)),
+    ...(estimates.some(({ configured }) => configured.preprocessing) ? preprocessingRows : []),
     timeRow('  startup and export', ({ configured }) => configured.startSeconds + configured.endSeconds),
     timeRow('  feature extraction', pass),
     ...partKeys
@@ -81,6 +88,10 @@ function tableLines(scaling: GpuScaling, placement: Placement): string[] {
     ...stageRows,
     ...(estimates.some(({ advised, configured }) => advised.seconds < configured.seconds) ? advisedRows : []),
   ];
+}
+
+function hoursText(hours: number): string {
+  return hours < 100 ? String(Number(hours.toPrecision(2))) : String(Math.round(hours));
 }
 
 /** Whether the stage's epochs decode anything, or read more than the trainers' disks. On one machine, the default store is that disk. */

@@ -62,3 +62,18 @@ export function assignParts(parts: number, shardOwners: readonly number[]): numb
 export function partsOwnedBy(member: number, owners: readonly number[], parts: number[][]): Map<number, number[]> {
   return new Map([...parts.entries()].filter(([part]) => owners[part] === member));
 }
+
+/**
+ * A GPU computes a block faster than the host launches it, so it evaluates a part's blocks together, up to the size of
+ * a micro-batch. Batches never span parts, and so do not depend on the trainers. `partSamples` is the largest part's size.
+ */
+export function deviceBatchSize(partSamples: number, blockSize: number, microBatch: number): number {
+  const partBlocks = Math.ceil(Math.max(1, partSamples) / blockSize);
+  const batches = Math.ceil(partBlocks / Math.max(1, Math.floor(microBatch / blockSize)));
+  return blockSize * Math.ceil(partBlocks / batches);
+}
+
+/** Whether a GPU evaluates these layers in such batches. The compilation check covers only the block size. */
+export function joinsBlocks(layers: readonly string[], isCompiled: boolean): boolean {
+  return !isCompiled || !layers.some((path) => path.startsWith('backbone/'));
+}

@@ -5,7 +5,7 @@ import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { addComputed, noFeatureCounts, samplesComputed, takeCounts } from './feature-counts.ts';
-import { refKey, type SampleRef } from './level.ts';
+import { copyRef, refKey, type SampleRef } from './level.ts';
 import { diskBudget } from './open-store.ts';
 import { inputKey, prefixKey, weightDigests } from './prefix-key.ts';
 import { plainSampleKey, sampleKeys } from './sample-key.ts';
@@ -153,4 +153,13 @@ test('memory cache keys distinguish splits, samples, augmented views, video wind
     ref(0, { framing: { crop: number } }),
   ]);
   assert.equal(new Set([ref(0), ref(0, { set: 'test' }), ...others].map(refKey)).size, 12);
+});
+
+test('features of a compact copy do not share a key with those of the original, but the copy does', () => {
+  const withTest = { sets: { ...sets, test: set(['a']) } } as unknown as typeof manifest;
+  const keyOf = sampleKeys({ manifest: withTest, data: { augment: [] }, seed: 1, copyKey: 'format' });
+  const original = plainSampleKey('a');
+  assert.deepEqual([ref(0, { set: 'test' }), copyRef(ref(0))].map(keyOf), [original, original]);
+  assert.notEqual(keyOf(ref(0)), original);
+  assert.equal(keyOf(ref(0, { set: 'validation' })), keyOf(ref(0)));
 });

@@ -1,6 +1,12 @@
 // The work of a trainer that depends on the job's model and dataset: batches, features, evaluation and measurements.
 
-import { evaluationParts, partsOwnedBy, spreadOver } from '@thaw/common/data/evaluation-parts.ts';
+import {
+  deviceBatchSize,
+  evaluationParts,
+  joinsBlocks,
+  partsOwnedBy,
+  spreadOver,
+} from '@thaw/common/data/evaluation-parts.ts';
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
@@ -112,9 +118,8 @@ async function evaluate(
   // The temperature and thresholds are fitted with the same test-time views that inference uses.
   const usesTestViews = set === 'test' || work.temperatures.length > 0 || work.isForThresholds;
   const views = usesTestViews ? context.job.data.testViews : undefined;
-  // The compilation check covers no other batch size.
-  const isCompiled = model.isCompiled && program.partition.suffix.some((path) => path.startsWith('backbone/'));
-  const canJoinBlocks = model.device && !isCompiled;
+  const isJoined = model.device && joinsBlocks(program.partition.suffix, model.isCompiled === true);
+  const partSamples = Math.max(0, ...all.map(({ length }) => length));
   const parts = {
     set,
     parts: partsOwnedBy(rank, work.partOwners, all),
@@ -124,7 +129,9 @@ async function evaluate(
     ...requestedBy(work, context.job.task),
     views,
     blockSize:
-      canJoinBlocks && !views && !videos && set !== 'retention' ? deviceBatchSize(all, blockSize, runtime) : blockSize,
+      isJoined && !views && !videos && set !== 'retention'
+        ? deviceBatchSize(partSamples, blockSize, runtime.stage.microBatch)
+        : blockSize,
     program,
     features,
     later: set === 'validation' && !usesTestViews ? nextEpoch : undefined,
@@ -146,16 +153,6 @@ async function evaluate(
   });
   const isBaseline = set === 'test' && work.restoreDigest === sourceState && work.stage === 0;
   return isBaseline ? baselines({ work, rank, members: promptOptions.members }, test) : test();
-}
-
-/**
- * A GPU computes a block faster than the host launches it, so it evaluates a part's blocks together, up to the size of
- * a micro-batch. Batches never span parts, and so do not depend on the trainers.
- */
-function deviceBatchSize(parts: readonly (readonly number[])[], blockSize: number, { stage }: StageRuntime): number {
-  const partBlocks = Math.ceil(Math.max(1, ...parts.map(({ length }) => length)) / blockSize);
-  const batches = Math.ceil(partBlocks / Math.max(1, Math.floor(stage.microBatch / blockSize)));
-  return blockSize * Math.ceil(partBlocks / batches);
 }
 
 /** Collects the feature cache's activity since the last call. `written` is its total on disk at that call. */

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import type { PreprocessingReport__Output } from '@thaw/proto/gen/thaw/v1/PreprocessingReport.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
-import { beginPreprocessing, onReport, onTick, samplesDone, secondsLeft } from './preprocessing.ts';
+import { noProgress } from '../progress/forecast.ts';
+import { beginPreprocessing, onReport, onTick, type Preprocessing, samplesDone, secondsLeft } from './preprocessing.ts';
 import { withCopiesMade, withPreprocessing } from './preprocessing-status.ts';
 
 const plan = {
@@ -16,52 +19,75 @@ const plan = {
   timeoutSeconds: 600,
   bucketRetrySeconds: 900,
 };
-const range = (count) => Array.from({ length: count }, (_, i) => i);
+const range = (count: number) => Array.from({ length: count }, (_, i) => i);
 
-/** Simulates pods that report every second, and make `rate` copies per second each. */
-function aJob(fields = {}, chunkSizes = range(100).map(() => 100)) {
-  const job = { state: beginPreprocessing({ ...plan, ...fields }, 0), now: 0, pods: new Map(), trainers: 1 };
-  const report = (name, pod, more = {}) => {
-    const extracted = { finished: pod.finished, capacity: 2, room: 'job', ...pod.extracted };
-    const sent = { incarnation: name, cores: 3, samples: pod.samples, chunkSizes, extracted, ...pod.flags, ...more };
-    job.state = onReport(job.state, sent, job.now);
-  };
-  const second = () => {
-    job.now += 1;
-    for (const [name, pod] of job.pods) {
-      const [chunk] = job.state.chunks.assigned[name]?.chunks ?? [];
-      if (chunk !== undefined) [pod.samples, pod.inChunk] = [pod.samples + pod.rate, pod.inChunk + pod.rate];
-      if (pod.inChunk >= chunkSizes[chunk]) [pod.finished, pod.inChunk] = [[...pod.finished, chunk], 0];
-      report(name, pod);
-    }
-    job.state = onTick(job.state, job.trainers, job.now);
-  };
-  return Object.assign(job, {
-    start: (name, rate, more = {}) => job.pods.set(name, { rate, samples: 0, inChunk: 0, finished: [], ...more }),
-    leave(name) {
-      report(name, job.pods.get(name), { isLeaving: true });
-      job.pods.delete(name);
-    },
-    until(condition) {
-      while (!condition(job.state, job.now)) {
-        assert.ok(job.now < 50_000, 'the job waits forever');
-        second();
-      }
-      return job.state;
-    },
-    wait(seconds) {
-      const end = job.now + seconds;
-      return job.until((_, now) => now >= end);
-    },
-  });
+interface SimulatedPod {
+  /** Copies per second. */
+  readonly rate: number;
+  samples: number;
+  inChunk: number;
+  finished: number[];
+  readonly extracted?: object;
+  readonly flags?: object;
 }
 
-const isReleased = ({ holdsTrainers }) => !holdsTrainers;
-const hasEnded = ({ end }) => end !== null;
+/** Simulates pods that report every second. */
+class Job {
+  state: Preprocessing;
+  now = 0;
+  readonly pods = new Map<string, SimulatedPod>();
+  readonly #chunkSizes: number[];
+
+  constructor(fields = {}, chunkSizes = range(100).map(() => 100)) {
+    this.state = beginPreprocessing({ ...plan, ...fields }, 0);
+    this.#chunkSizes = chunkSizes;
+  }
+
+  start(name: string, rate: number, more: Partial<SimulatedPod> = {}) {
+    this.pods.set(name, { rate, samples: 0, inChunk: 0, finished: [], ...more });
+  }
+
+  leave(name: string) {
+    this.#report(name, this.pods.get(name) as SimulatedPod, { isLeaving: true });
+    this.pods.delete(name);
+  }
+
+  until(condition: (state: Preprocessing) => boolean): Preprocessing {
+    while (!condition(this.state)) {
+      assert.ok(++this.now < 50_000, 'the job waits forever');
+      for (const [name, pod] of this.pods) {
+        const [chunk] = this.state.chunks.assigned[name]?.chunks ?? [];
+        if (chunk !== undefined) {
+          [pod.samples, pod.inChunk] = [pod.samples + pod.rate, pod.inChunk + pod.rate];
+          if (pod.inChunk >= Number(this.#chunkSizes[chunk]))
+            [pod.finished, pod.inChunk] = [[...pod.finished, chunk], 0];
+        }
+        this.#report(name, pod);
+      }
+      this.state = onTick(this.state, 1, this.now);
+    }
+    return this.state;
+  }
+
+  wait(seconds: number): Preprocessing {
+    const end = this.now + seconds;
+    return this.until(() => this.now >= end);
+  }
+
+  #report(incarnation: string, { samples, finished, ...pod }: SimulatedPod, more = {}) {
+    const extracted = { finished, capacity: 2, room: 'job', ...pod.extracted };
+    const fields = { incarnation, samples, chunkSizes: this.#chunkSizes, extracted, ...pod.flags, ...more };
+    this.state = onReport(this.state, aReport(fields), this.now);
+  }
+}
+
+const aReport = (fields: object) => ({ cores: 3, ...fields }) as PreprocessingReport__Output;
+const isReleased = ({ holdsTrainers }: Preprocessing) => !holdsTrainers;
+const hasEnded = ({ end }: Preprocessing) => end !== null;
 
 describe('preprocessing', () => {
   it('holds the trainers until two minutes of work are left', () => {
-    const job = aJob();
+    const job = new Job();
     for (const name of 'ab') job.start(name, 1);
     const released = job.until(isReleased);
     assert.deepEqual([samplesDone(released), released.end], [9800, null]);
@@ -69,7 +95,7 @@ describe('preprocessing', () => {
   });
 
   it('holds the trainers until nine tenths of the samples are stored, however uneven the chunks are', () => {
-    const job = aJob(
+    const job = new Job(
       {},
       range(100).map((chunk) => (chunk % 10 === 0 ? 1000 : 0)),
     );
@@ -79,13 +105,13 @@ describe('preprocessing', () => {
   });
 
   it('ends with the first report if the store has all copies', () => {
-    const job = aJob();
+    const job = new Job();
     job.start('a', 1, { finished: range(100) });
     assert.deepEqual([job.wait(1).end, job.state.holdsTrainers], [{ fallback: '' }, false]);
   });
 
   it('reassigns the chunks of a pod that leaves at once, and those of a silent pod after 30 s', () => {
-    const job = aJob();
+    const job = new Job();
     for (const name of 'abc') job.start(name, 1);
     job.wait(1);
     job.leave('a');
@@ -96,10 +122,10 @@ describe('preprocessing', () => {
 
   it('ignores a pod that it does not know until the report is whole', () => {
     const state = beginPreprocessing(plan, 0);
-    assert.equal(onReport(state, { incarnation: 'a', cores: 3, samples: 50, chunkSizes: [] }, 1), state);
+    assert.equal(onReport(state, aReport({ incarnation: 'a', samples: 50, chunkSizes: [] }), 1), state);
   });
 
-  const fallbacks = [
+  const fallbacks: [string, (job: Job) => unknown, number, RegExp][] = [
     ['no pod is scheduled', () => undefined, 601, /^no preprocessing pod/],
     ['the pods hang', (job) => range(4).map((i) => job.start(`${i}`, 0)), 601, /made no copy/],
     [
@@ -119,15 +145,15 @@ describe('preprocessing', () => {
   ];
   for (const [when, arrange, seconds, reason] of fallbacks) {
     it(`leaves the copies to the trainers if ${when}`, () => {
-      const job = aJob();
+      const job = new Job();
       arrange(job);
-      assert.match(job.until(isReleased).end.fallback, reason);
+      assert.match(job.until(isReleased).end?.fallback ?? '', reason);
       assert.equal(job.now, seconds);
     });
   }
 
   it('does not take pods that crash before they store a copy for progress', () => {
-    const job = aJob({ pods: 1 });
+    const job = new Job({ pods: 1 });
     while (!job.state.end && job.now < 2000) {
       job.pods.clear();
       job.start(`pod-${job.now}`, 1);
@@ -137,7 +163,7 @@ describe('preprocessing', () => {
   });
 
   it('waits for a chunk that takes longer than the time limit, and for as few pods as the user has asked for', () => {
-    const job = aJob({ pods: 1, chunks: 2 }, [5000, 5000]);
+    const job = new Job({ pods: 1, chunks: 2 }, [5000, 5000]);
     job.start('a', 1);
     assert.deepEqual(job.until(hasEnded).end, { fallback: '' });
   });
@@ -146,9 +172,9 @@ describe('preprocessing', () => {
     const step = fc.tuple(fc.constantFrom('start', 'leave', 'kill'), fc.nat(5), fc.integer({ min: 1, max: 400 }));
     fc.assert(
       fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
-        const job = aJob();
+        const job = new Job();
         let [done, holds] = [0, true];
-        const check = (state) => {
+        const check = (state: Preprocessing) => {
           assert.ok(samplesDone(state) >= done && (holds || !state.holdsTrainers));
           assert.ok(state.holdsTrainers || state.end?.fallback || samplesDone(state) >= 9000);
           [done, holds] = [samplesDone(state), state.holdsTrainers];
@@ -167,19 +193,19 @@ describe('preprocessing', () => {
   });
 
   it('adds its phase to the status, the time left and the progress', () => {
-    const job = aJob();
-    const status = { state: 'Gathering', progress: { remainingSeconds: 5000 } };
-    assert.equal(withPreprocessing(status, job.state).progress.remainingSeconds, 6000);
+    const job = new Job();
+    const status = { state: 'Gathering', progress: { remainingSeconds: 5000 } } as JobStatus__Output;
+    assert.equal(withPreprocessing(status, job.state).progress?.remainingSeconds, 6000);
     for (const name of 'ab') job.start(name, 1);
     const state = job.until((one) => samplesDone(one) === 5000);
     const { preprocessing, progress } = withPreprocessing(status, state);
-    assert.deepEqual([secondsLeft(state), progress.remainingSeconds], [2500, 7500]);
+    assert.deepEqual([secondsLeft(state), progress?.remainingSeconds], [2500, 7500]);
     assert.deepEqual(
-      [preprocessing.podsWanted, preprocessing.podsWorking, progress.outlook.operation],
+      [preprocessing?.podsWanted, preprocessing?.podsWorking, progress?.outlook?.operation],
       [4, 2, 'Preprocessing'],
     );
-    assert.equal(withCopiesMade({ ratio: 0 }, state, 5000).ratio, 0.25);
+    assert.equal(withCopiesMade(noProgress, state, 5000).ratio, 0.25);
     const after = withPreprocessing(status, job.until(hasEnded));
-    assert.deepEqual([after.progress, after.preprocessing.podsWanted], [status.progress, 0]);
+    assert.deepEqual([after.progress, after.preprocessing?.podsWanted], [status.progress, 0]);
   });
 });

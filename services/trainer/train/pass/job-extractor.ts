@@ -3,7 +3,7 @@
 import { spreadOver } from '@thaw/common/data/evaluation-parts.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { hasPretrainedPrefix, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
-import { defersTestSet } from '@thaw/job/remote-data.ts';
+import { checkedTestStride, defersTestSet } from '@thaw/job/remote-data.ts';
 import { fitsOnValidation } from '@thaw/job/total-test-views.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { hasFixedPositions, openBlocksMax, samplePositions } from '../../cache/block-positions.ts';
@@ -22,9 +22,6 @@ export interface ExtractorWork extends FillWork, Pick<LoadedModel, 'engine' | 'b
   readonly store: FeatureStore;
   readonly runToken: string;
 }
-
-/** This share of a deferred test set exceeds the default limit on bad samples, so an unreadable set fails the job early. */
-const checkedTestStride = 12;
 
 interface PassSamples {
   readonly chunks: number;
