@@ -1,6 +1,6 @@
 // A dataset with very many samples: wall time, CPU time and memory for `thaw validate` (cold and warm), and for `thaw
 // run` until its trainers start. The images are tiny, so only their number matters. The case `videos` runs the default
-// video job from a simulated bucket on a simulated GPU, until it extracts features.
+// video job from a simulated bucket on a simulated GPU, until its extraction pass has begun.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import { startThaw, type ThawProcess } from '../../test/support/thaw-process.ts'
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';
 import { saveResult } from '../harness/result-file.ts';
 import { HostedJob } from '../large-video/hosts.ts';
-import { emptyWorkspace, hasExtracted, tinyVideos, withBucket } from '../large-video/scenarios.ts';
+import { emptyWorkspace, tinyVideos, withBucket } from '../large-video/scenarios.ts';
 import { simulatedGpu } from '../large-video/unfrozen.ts';
 
 export interface LargeSetResult {
@@ -28,6 +28,8 @@ export interface LargeSetResult {
 
 const classes = 100;
 const side = 8;
+/** More videos than the determinism check reads, so that the extraction pass has begun. */
+const downloadsMin = 16;
 
 export async function benchLargeSet(options: BenchmarkOptions, print: Print): Promise<LargeSetResult[]> {
   for (const [, measure] of namedCases({ images: measureImages, videos: measureVideos }, options.cases)) {
@@ -45,15 +47,17 @@ function measureVideos(clips: number, print: Print): Promise<LargeSetResult[]> {
     task: 'videoClassification',
     model,
     data: 's3://data/clips',
-    trainers: { gpus: 1, replicas: 1, compile: false },
+    // The copies of a million videos would not fit on the local disk.
+    trainers: { gpus: 1, replicas: 1, compile: false, cache: { shared: 's3://data/features' } },
   };
   const dataset = { clips, classes: 400, clipBytes: 2e5, latencyMilliseconds: 0 };
   return inFolder(async (folder) => {
     const [workspace, videos] = [await emptyWorkspace(folder), await tinyVideos(folder, 7)];
-    return withBucket({ ...dataset, folder, model, videos }, ({ env }) =>
+    return withBucket({ ...dataset, folder, model, videos }, ({ env, presigned }) =>
       HostedJob.run({ folder, workspace, job, bucketEnv: env, gpu: simulatedGpu(1) }, async (hosted) => {
         const measure = async (what: string, began: number): Promise<LargeSetResult> => {
-          await hosted.until(hasExtracted(Number.EPSILON));
+          const before = presigned.size;
+          await hosted.until(() => presigned.size >= before + downloadsMin);
           const processes = (await Promise.all(hosted.host('coordinator').pids.map(usedBy))).flatMap((used) =>
             used ? [{ role: 'coordinator', ...used }] : [],
           );

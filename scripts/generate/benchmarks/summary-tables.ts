@@ -201,7 +201,7 @@ const scale: Summary = {
         ...results.map((one) => [`One million images: \`${one.what.replace(/,|$/, '`$&')}`, seconds(one.seconds), '']),
         ['One million images: peak memory of a process', peakOf(results), ''],
         ...videos.map((one) => [
-          `${grouped(Number(one.videos))} videos in a bucket: peak memory until the first features, ${one.what}`,
+          `${grouped(Number(one.videos))} videos in a bucket: peak memory until extraction begins, ${one.what}`,
           peakOf([one]),
           '',
         ]),
