@@ -1,5 +1,6 @@
 // Tables that collect the main results of several benchmarks.
 
+import { sumOf } from '@thaw/common/data/sum.ts';
 import type { AllreduceResult } from '../../../bench/allreduce/allreduce.ts';
 import type { CpuResult } from '../../../bench/allreduce/allreduce-cpu.ts';
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
@@ -195,14 +196,13 @@ const scale: Summary = {
     },
     'large-set': (all: readonly LargeSetResult[]) => {
       const [results, videos] = [all.filter((one) => !one.videos), all.filter((one) => one.videos)];
-      const peakOf = (some: readonly LargeSetResult[]): string =>
-        `${grouped(Math.max(...some.flatMap(({ processes }) => processes.map(({ peakMegabytes }) => peakMegabytes))))} MB`;
+      const peaksOf = ({ processes }: LargeSetResult): number[] => processes.map(({ peakMegabytes }) => peakMegabytes);
       return [
         ...results.map((one) => [`One million images: \`${one.what.replace(/,|$/, '`$&')}`, seconds(one.seconds), '']),
-        ['One million images: peak memory of a process', peakOf(results), ''],
+        ['One million images: peak memory of a process', `${grouped(Math.max(...results.flatMap(peaksOf)))} MB`, ''],
         ...videos.map((one) => [
-          `${grouped(Number(one.videos))} videos in a bucket: peak memory until extraction begins, ${one.what}`,
-          peakOf([one]),
+          `${grouped(Number(one.videos))} videos in a bucket: peak memory of the coordinator's processes until extraction begins, ${one.what}`,
+          `${grouped(sumOf(peaksOf(one)))} MB`,
           '',
         ]),
       ];
