@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { kueueLabels, labels } from '@thaw/cluster/names.ts';
+import { kueueLabels, labels, type PodRole } from '@thaw/cluster/names.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { apiVersion, jobKind } from '@thaw/job/schema/job.ts';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
@@ -17,7 +17,7 @@ import { writeClipModel } from '../../support/fixtures/clip-models.ts';
 import { thawOutput } from '../../support/thaw-process.ts';
 import { apply, clusterEnvironment, kubectl, podsOf, until } from '../kubectl.ts';
 import { startSeaweed } from '../seaweed.ts';
-import { startCountingProxy } from './preprocessing/counting-proxy.ts';
+import { type Download, startCountingProxy } from './preprocessing/counting-proxy.ts';
 import { jobName, prepareTrial, say, type Trial, waitSeconds } from './preprocessing/trial.ts';
 
 const [videos = assert.fail('expected a folder of videos'), ...named] = process.argv.slice(2);
@@ -44,7 +44,8 @@ async function sizesIn(split: string): Promise<number[]> {
   return Promise.all(files.map(async (file) => (await stat(file)).size));
 }
 
-const trainSizes = await sizesIn('train');
+const searchBytesMin = 100e6;
+const [trainSizes, allSizes] = [await sizesIn('train'), await sizesIn('.')];
 const samples = trainSizes.length + (await sizesIn('valid')).length;
 
 async function requireLateTrainers(trial: Trial): Promise<void> {
@@ -56,6 +57,11 @@ async function requireLateTrainers(trial: Trial): Promise<void> {
   assert.ok(made.size >= 0.9 * samples);
 }
 
+function downloadsOf(trial: Trial, role: PodRole): Download[] {
+  const addresses = new Set(trial.podsSeen(role).map(({ status }) => status?.podIP));
+  return bucket.downloads.filter(({ client }) => addresses.has(client));
+}
+
 async function losePod(trial: Trial): Promise<void> {
   await trial.apply();
   await trial.untilCopies(0.25 * samples);
@@ -65,10 +71,18 @@ async function losePod(trial: Trial): Promise<void> {
   await trial.untilReason('Preprocessing', 'CopiesDone');
   await trial.complete();
   await requireLateTrainers(trial);
-  const ofTraining = bucket.downloads.filter(({ object }) => object.startsWith('videos/clips/train/'));
-  const times = sumOf(ofTraining.map(({ bytes }) => bytes)) / sumOf(trainSizes);
-  say(`each of the ${trainSizes.length} training videos was downloaded ${times.toFixed(3)} times on average`);
-  assert.ok(times >= 1 && times <= 1.1);
+  const times = (downloads: readonly Download[]): number => {
+    const ofTraining = downloads.filter(({ object }) => object.startsWith('videos/clips/train/'));
+    return sumOf(ofTraining.map(({ bytes }) => bytes)) / sumOf(trainSizes);
+  };
+  const roles = ['preprocessor', 'trainer', 'coordinator'] as const;
+  const [pods = 0, trainers = 0, coordinator = 0] = roles.map((role) => times(downloadsOf(trial, role)));
+  const parts = [pods, trainers, coordinator].map((part, at) => `${part.toFixed(3)} by ${roles[at]}s`).join(', ');
+  const total = times(bucket.downloads);
+  say(`${trainSizes.length} training videos were downloaded ${total.toFixed(3)} times on average: ${parts}`);
+  assert.ok(pods >= 1 && total - coordinator <= 1.1, parts);
+  // The coordinator's search for near-duplicates has a minimum budget, which is much of a small dataset.
+  assert.ok(coordinator <= 0.02 + searchBytesMin / sumOf(allSizes), parts);
   const warnings = await trial.inNamespace(
     'get',
     'events',
@@ -100,8 +114,7 @@ async function applyAgain(trial: Trial): Promise<void> {
   await trial.apply();
   await trial.complete();
   await requireLateTrainers(trial);
-  const addresses = new Set(trial.podsSeen('preprocessor').map(({ status }) => status?.podIP));
-  const read = new Set(bucket.downloads.filter(({ client }) => addresses.has(client)).map(({ object }) => object));
+  const read = new Set(downloadsOf(trial, 'preprocessor').map(({ object }) => object));
   say(`${finished.size} of ${samples} copies were finished; the new pods downloaded ${read.size} videos`);
   assert.ok(read.size > 0 && read.size <= samples - finished.size);
   assert.equal((await trial.copies()).filter(({ sample }) => finished.has(sample)).length, finished.size);
@@ -164,6 +177,7 @@ async function digestsIn(out: string) {
   return { weightsDigest, epochs: stages.flatMap(({ history }) => history.map(({ stateDigest }) => stateDigest)) };
 }
 
+const failed: string[] = [];
 try {
   await writeClipModel(path.join(cwd, 'model'), 'V-JEPA 2');
   await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(jobWith()));
@@ -177,14 +191,18 @@ try {
       await run(trial);
       await thawOutput(['results', jobName, '-n', trial.namespace, '--out', name], onCluster);
       say(`${name}: ${(await digestsIn(name)).weightsDigest}`);
+    } catch (error) {
+      say(`${name} FAILED: ${error instanceof Error ? error.stack : error}`);
+      failed.push(name);
     } finally {
       await trial.close();
     }
   }
   await thawOutput(['run', 'job.yaml', '--out', 'local'], { cwd, env: s3 });
   const local = await digestsIn('local');
-  for (const name of chosen) assert.deepEqual(await digestsIn(name), local, name);
+  for (const name of chosen) if (!failed.includes(name)) assert.deepEqual(await digestsIn(name), local, name);
   say(`local: ${local.weightsDigest}; the weights and all ${local.epochs.length} epochs are identical`);
+  assert.deepEqual(failed, []);
 } finally {
   await rm(cwd, { recursive: true, force: true });
 }
