@@ -28,7 +28,8 @@ function jobWith(preprocessing: object = {}, metadata: object = {}) {
   const spec = {
     defaults: 7,
     task: 'videoClassification',
-    model: { source: 'file:model', input: { frames: 4, size: 24, sampling: 'uniform', segments: 1 } },
+    // The determinism check downloads one block of clips: 8 at this size, 32 at the model's own, and 2 for a real model.
+    model: { source: 'file:model', input: { frames: 4, size: 64, sampling: 'uniform', segments: 1 } },
     data: { source: 's3://videos/clips' },
     train: { schedule: { preset: 'lp-lora', epochs: 1 } },
     trainers: { replicas: 1, resources: { requests: { cpu: '500m' } } },
@@ -81,8 +82,8 @@ async function losePod(trial: Trial): Promise<void> {
   const total = times(bucket.downloads);
   say(`${trainSizes.length} training videos were downloaded ${total.toFixed(3)} times on average: ${parts}`);
   assert.ok(pods >= 1 && total - coordinator <= 1.1, parts);
-  // The coordinator's search for near-duplicates has a minimum budget, which is much of a small dataset.
-  assert.ok(coordinator <= 0.02 + searchBytesMin / sumOf(allSizes), parts);
+  // The coordinator inspects a few videos, and its search for near-duplicates reads much of a small dataset.
+  assert.ok(coordinator <= 0.05 + searchBytesMin / sumOf(allSizes), parts);
   const warnings = await trial.inNamespace(
     'get',
     'events',
