@@ -209,3 +209,10 @@ it('following several pods loses no log lines of a pod that lags behind the othe
     ['trainer-b earlier', 'trainer-a later'],
   );
 });
+
+it('each preprocessing pod has its own name in the logs', async (context) => {
+  const items = ['a', 'b'].map((suffix) => pod('preprocessor', `digits-0123a-preprocessor-5d-${suffix}`));
+  const log = new FinalOutput('2026-01-05T12:00:00.500000000Z ready\n');
+  const text = await logs(context, { [job]: aFineTuneJob(), 'get pods': { items }, 'logs pod/digits': log });
+  assert.deepEqual(text.match(/preprocessor-\w\b/g), ['preprocessor-a', 'preprocessor-b']);
+});

@@ -9,6 +9,7 @@ import { goldenFile } from '../../../test/support/golden.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
 import { liveBlock, sparkline, stepBar } from './live-block.ts';
+import { progressText } from './progress-text.ts';
 import { overTheWire, type SimulatedUpdate, simulateRun } from './testing/simulated-run.ts';
 import { initialViewState, type ViewState } from './view-state.ts';
 
@@ -59,6 +60,17 @@ for (const width of [120, 80, 40, 20]) {
 it('the progress panel keeps a constant height during a stage', () => {
   const { 'starting a process': _, 'gathering trainers': __, ...stages } = moments;
   for (const { state, now } of Object.values(stages)) assert.equal(liveBlock(state, 80, now).length, 6);
+});
+
+it('the progress panel and the status line show the copies of preprocessing pods', () => {
+  const { state, now } = moments['gathering trainers'];
+  const counts = { samplesDone: 420, samplesPlanned: 1000, samplesPerSecond: 80 };
+  const outlook = { operation: 'Preprocessing', action: 'preprocessed', bottleneck: 'decoding', ...counts };
+  const progress = { ...moments.validating.state.status?.progress, outlook, remainingSeconds: 4000 };
+  const status = { ...state.status, progress } as never;
+  const lines = liveBlock({ ...state, status }, 120, now).map((spans) => paint(spans, false));
+  assert.match(lines.join('\n'), /420\/1000 preprocessed.*\n.*1:06:40 left.*decoding/);
+  assert.match(progressText(status), /420\/1000.*decoding.*1:06:40 left/);
 });
 
 it('the progress panel shows the recommended number of trainers only if the terminal is wide enough', () => {
