@@ -303,7 +303,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./large-video/large-video.ts')).benchLargeVideo,
     },
     phases: {
-      summary: 'The planned and the measured time of each phase of a video job',
+      summary: 'Planned vs. measured time of each phase of a video job',
       options: { datasets: 'a folder of MP4 videos of 10 s', images: '640 (clips)', folder: 'keeps the logs' },
       load: async () => (await import('./large-video/phases.ts')).benchPhases,
     },

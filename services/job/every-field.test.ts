@@ -73,6 +73,40 @@ const tagging = spec({
 });
 const losses = (name: string): Fields => spec({ train: { loss: { [name]: {} } } });
 
+const podFlips = (pod: 'coordinator' | 'preprocessing') => ({
+  [`spec.${pod}.resources.requests`]: flip('kubernetes', { cpu: 2 }),
+  [`spec.${pod}.resources.limits`]: flip('kubernetes', { memory: '4Gi' }),
+  [`spec.${pod}.nodeSelector`]: flip('kubernetes', { zone: 'a' }),
+  [`spec.${pod}.tolerations[].key`]: flip('kubernetes', 'gpu', spec({ [pod]: { tolerations: [{}] } })),
+  [`spec.${pod}.tolerations[].operator`]: flip('kubernetes', 'Exists', spec({ [pod]: { tolerations: [{}] } })),
+  [`spec.${pod}.tolerations[].value`]: flip('kubernetes', 'a', spec({ [pod]: { tolerations: [{}] } })),
+  [`spec.${pod}.tolerations[].effect`]: flip('kubernetes', 'NoSchedule', spec({ [pod]: { tolerations: [{}] } })),
+  [`spec.${pod}.tolerations[].tolerationSeconds`]: flip('kubernetes', 30, spec({ [pod]: { tolerations: [{}] } })),
+  [`spec.${pod}.priorityClassName`]: flip('kubernetes', 'high'),
+  [`spec.${pod}.serviceAccountName`]: flip('kubernetes', 'reader'),
+  [`spec.${pod}.envFrom[].secretRef.name`]: flip(
+    'kubernetes',
+    'aws',
+    spec({ [pod]: { envFrom: [{ secretRef: { name: 'other' } }] } }),
+  ),
+  [`spec.${pod}.envFrom[].secretRef.optional`]: flip(
+    'kubernetes',
+    true,
+    spec({ [pod]: { envFrom: [{ secretRef: { name: 'other' } }] } }),
+  ),
+  [`spec.${pod}.envFrom[].configMapRef.name`]: flip(
+    'kubernetes',
+    'proxy',
+    spec({ [pod]: { envFrom: [{ configMapRef: { name: 'other' } }] } }),
+  ),
+  [`spec.${pod}.envFrom[].configMapRef.optional`]: flip(
+    'kubernetes',
+    true,
+    spec({ [pod]: { envFrom: [{ configMapRef: { name: 'other' } }] } }),
+  ),
+  [`spec.${pod}.template`]: flip('kubernetes', { spec: { hostNetwork: true } }),
+});
+
 /** By path, with `[]` for the last item of a list. */
 const flips: Readonly<Record<string, Flip>> = {
   apiVersion: flip('refused', 'thaw.dev/v2'),
@@ -289,45 +323,10 @@ const flips: Readonly<Record<string, Flip>> = {
     spec({ trainers: { envFrom: [{ configMapRef: { name: 'other' } }] } }),
   ),
   'spec.trainers.template': flip('kubernetes', { spec: { hostNetwork: true } }),
-  'spec.coordinator.resources.requests': flip('kubernetes', { cpu: 2 }),
-  'spec.coordinator.resources.limits': flip('kubernetes', { memory: '4Gi' }),
-  'spec.coordinator.nodeSelector': flip('kubernetes', { zone: 'a' }),
-  'spec.coordinator.tolerations[].key': flip('kubernetes', 'gpu', spec({ coordinator: { tolerations: [{}] } })),
-  'spec.coordinator.tolerations[].operator': flip('kubernetes', 'Exists', spec({ coordinator: { tolerations: [{}] } })),
-  'spec.coordinator.tolerations[].value': flip('kubernetes', 'a', spec({ coordinator: { tolerations: [{}] } })),
-  'spec.coordinator.tolerations[].effect': flip(
-    'kubernetes',
-    'NoSchedule',
-    spec({ coordinator: { tolerations: [{}] } }),
-  ),
-  'spec.coordinator.tolerations[].tolerationSeconds': flip(
-    'kubernetes',
-    30,
-    spec({ coordinator: { tolerations: [{}] } }),
-  ),
-  'spec.coordinator.priorityClassName': flip('kubernetes', 'high'),
-  'spec.coordinator.serviceAccountName': flip('kubernetes', 'reader'),
-  'spec.coordinator.envFrom[].secretRef.name': flip(
-    'kubernetes',
-    'aws',
-    spec({ coordinator: { envFrom: [{ secretRef: { name: 'other' } }] } }),
-  ),
-  'spec.coordinator.envFrom[].secretRef.optional': flip(
-    'kubernetes',
-    true,
-    spec({ coordinator: { envFrom: [{ secretRef: { name: 'other' } }] } }),
-  ),
-  'spec.coordinator.envFrom[].configMapRef.name': flip(
-    'kubernetes',
-    'proxy',
-    spec({ coordinator: { envFrom: [{ configMapRef: { name: 'other' } }] } }),
-  ),
-  'spec.coordinator.envFrom[].configMapRef.optional': flip(
-    'kubernetes',
-    true,
-    spec({ coordinator: { envFrom: [{ configMapRef: { name: 'other' } }] } }),
-  ),
-  'spec.coordinator.template': flip('kubernetes', { spec: { hostNetwork: true } }),
+  ...podFlips('coordinator'),
+  ...podFlips('preprocessing'),
+  'spec.preprocessing.replicas': flip('kubernetes', 4),
+  'spec.preprocessing.timeoutSeconds': flip('kubernetes', 60),
   'spec.workspace.pvc': flip('kubernetes', 'results'),
   'spec.suspend': flip('kubernetes', true),
   'spec.activeDeadlineSeconds': flip('kubernetes', 3600),

@@ -67,7 +67,7 @@ for (const [path, value, supported] of cases) {
 test('the job file reference lists exactly the supported values of a field', () => {
   assert.match(page, /^\| `task` \| `imageClassification`[^*]*\| \*\*required/m);
   assert.match(page, /^\| `format` \| `imageFolder`, `csv`, `jsonl`, `webdataset` \| /m);
-  assert.match(page, /^\| `schedule.preset` \| .*`auto` \| /m);
+  assert.match(page, /^\| `preset` \| .*`auto` \| /m);
   assert.match(page, /^\| `retention.onExceed` \| `stop`, `rollback` \| /m);
   assert.match(page, /^\| `l2` \| number ≥ 0 \| `0` \| L2/m);
 });

@@ -7,11 +7,12 @@ test('every compiled program ships in at least one container image', () => {
   const programs = new Set(images.flatMap((image) => image.programs));
   assert.deepEqual([...programs].sort(), Object.keys(programSources).sort());
   const foreign = thawImage.programs.filter((name) => programSources[name].startsWith('@thaw/trainer/'));
-  assert.deepEqual(foreign, []);
+  assert.deepEqual(foreign, ['loading', 'preprocessor']);
 });
 
 test("container images expose Thaw's programs as commands, but not its internal worker scripts", () => {
   assert.equal(thawImage.commands.get('thaw-coordinator'), 'coordinator');
+  assert.equal(thawImage.commands.get('thaw-preprocessor'), 'preprocessor');
   assert.deepEqual(Object.fromEntries(trainerImage.commands), { thaw: 'cli', 'thaw-trainer': 'trainer' });
   assert.ok(!thawImage.commands.has('thaw-lookalikes'));
 });
