@@ -199,7 +199,15 @@ const scale: Summary = {
       const peaksOf = ({ processes }: LargeSetResult): number[] => processes.map(({ peakMegabytes }) => peakMegabytes);
       return [
         ...results.map((one) => [`One million images: \`${one.what.replace(/,|$/, '`$&')}`, seconds(one.seconds), '']),
-        ['One million images: peak memory of a process', `${grouped(Math.max(...results.flatMap(peaksOf)))} MB`, ''],
+        ...(results.length > 0
+          ? [
+              [
+                'One million images: peak memory of a process',
+                `${grouped(Math.max(...results.flatMap(peaksOf)))} MB`,
+                '',
+              ],
+            ]
+          : []),
         ...videos.map((one) => [
           `${grouped(Number(one.videos))} videos in a bucket: peak memory of the coordinator's processes until extraction begins, ${one.what}`,
           `${grouped(sumOf(peaksOf(one)))} MB`,
