@@ -15,7 +15,7 @@ import { runCommand, testMetric } from '../harness/thaw-run.ts';
 
 const model = 'hf:facebook/vjepa2-vitl-fpc64-256';
 /** The input sizes in pixels, by dataset. They are small, so that two CPU cores finish within hours. */
-const inputSizes: Readonly<Record<string, number>> = { grid: 32, words: 32, phrases: 64 };
+const inputSizes: Readonly<Record<string, number>> = { grid: 32, words: 32, phrases: 32 };
 
 type Method = { readonly title: string } & ({ readonly set: readonly string[] } | { readonly recipe: object });
 

@@ -197,21 +197,23 @@ function sampleBytes({ manifest: { sets } }: PreparedJob): number {
   return bytes;
 }
 
-/** The stored size of each cache level that the stages read, with all splits: features, and decoded samples or copies. */
+/** The stored size of each cache level that the regular stages read, with all splits: features, and decoded samples or copies. */
 export function featureLevelBytes(prepared: PreparedJob): number[] {
   const { job, graph, stages } = prepared;
   const { samples, windows } = prepared.plan;
   const tested = totalTestViews(job, samples) || (windows ? windows.test / windows.ofSample : samples.test);
-  const levelBytes = (views: number, rowBytes: number): number =>
-    (tested + cachedSamples(prepared, views)) * packBytes({ rowBytes }, 1);
+  const levelBytes = (views: number, rowBytes: number, stage?: ResolvedStage): number =>
+    (tested + cachedSamples(prepared, views, stage)) * packBytes({ rowBytes }, 1);
   const levels = new Map<string, number>();
-  for (const { stage, partition, plan } of stages.filter((one) => prefixComputes(one.partition))) {
+  for (const { stage, partition, plan } of stages.filter(
+    (one) => prefixComputes(one.partition) && !one.stage.isFallback,
+  )) {
     // The first stage caches its views for the later ones too.
     const first = stages.find(({ stage }) => !stage.skipsAdapters);
     const views = Math.max(
       ...[stage.views ? plan : (first?.plan ?? plan), plan].map((one) => viewsUsed(prepared, one)),
     );
-    levels.set(partition.boundary.join(), levelBytes(views, sampleBytesAt(graph, partition)));
+    levels.set(partition.boundary.join(), levelBytes(views, sampleBytesAt(graph, partition), stage));
   }
   const cuts = widestCuts(graph, job.stages);
   const input = graph.layers.find(({ path }) => path === graph.input);

@@ -104,9 +104,14 @@ for (const [clips, set, differences] of [
   });
 }
 
-it('the first stage of a large job has the settings and the cache of the head-only job', async () => {
+it('the first stage of a large job has the settings of the head-only job, and reads copies', async () => {
   const [both, probe] = [await prepare(20_000), await prepare(20_000, ['train.schedule.preset=linear-probe'])];
-  assert.deepEqual(both.job.stages[0], { ...probe.job.stages[0], views: 'plain', skipsAdapters: true });
+  assert.deepEqual(both.job.stages[0], {
+    ...probe.job.stages[0],
+    views: 'plain',
+    skipsAdapters: true,
+    readsCopies: true,
+  });
   assert.deepEqual(both.stages[0]?.partition, probe.stages[0]?.partition);
   assert.deepEqual(featureLevelBytes(both), [...featureLevelBytes(probe), copySizes(both).cacheBytes]);
   assert.ok(both.graph.layers.some(({ kind }) => kind === 'AttentivePooling'));
@@ -256,7 +261,11 @@ it('the estimate of an epoch counts the rows that fit neither in the store nor o
 });
 
 for (const [set, expected] of [
-  [['train.schedule.preset=lp-lora'], [false, true]],
+  [['train.schedule.preset=lp-lora'], [true, true]],
+  [
+    ['train.schedule.preset=lp-lora', 'defaults=6'],
+    [false, true],
+  ],
   [
     ['train.schedule.preset=lp-lora', 'defaults=5'],
     [false, false],
@@ -287,7 +296,7 @@ it('the estimate of a job with copies decodes each video in the pass, and only c
     placement: 'nodes',
     work,
   });
-  assert.equal(passSeconds.decoding, 2 * (train + validation) + test);
+  assert.equal(passSeconds.decoding.toFixed(1), (((16 + 0.8) / 8) * (train + validation) + test).toFixed(1));
   assert.equal(Math.round(10 * Number(stages[1]?.input.seconds.decoding)), train + validation);
   assert.ok(stages[1]?.input.missShare === 0 && endSeconds >= test);
 });

@@ -21,6 +21,8 @@ const keyOf = (clip: number): string => `clips/${splitOf(clip)}/class${clip % 4}
 const setup: Setup = { folder, model, clips, keyOf, classes: 4, clipBytes: 3e5, latencyMilliseconds: 20 };
 /** The determinism check decodes the clips of one shard. Verifying another job's features decodes up to a block. */
 const [checkedClips, blockSize] = [24, 32];
+/** A trainer makes this many of another job's or pod's copies again. */
+const comparedCopies = 2;
 const headSteps = (2 * trainClips) / 8;
 const noCache = { cache: { memory: '0', disk: '0' } };
 const jobWith = (train: object = {}) => ({
@@ -77,7 +79,7 @@ describe('a LoRA stage on compact copies, with defaults 6', { skip: await skipWi
 
   it('reuses the copies of an earlier job, and makes them if that stored only features', async () => {
     const again = await runWith({ workspace: stored.workspace, fields: jobWith({ seed: 7 }), trainers: noCache });
-    assert.ok(decodedClips(again) <= checkedClips + blockSize + testClips, `${decodedClips(again)}`);
+    assert.ok(decodedClips(again) <= checkedClips + blockSize + comparedCopies + testClips, `${decodedClips(again)}`);
     const { workspace } = await runWith({ fields: jobWith({ schedule: { preset: 'linear-probe', epochs: 2 } }) });
     const later = await runWith({ workspace, trainers: noCache });
     assert.ok(decodedClips(later) <= clips + checkedClips + blockSize, `${decodedClips(later)}`);
@@ -135,8 +137,8 @@ describe('a job whose stages all read compact copies', { skip: await skipWithout
         assert.ok((await job.decodes('preprocessor')) < 1.25 * clips, `${await job.decodes('preprocessor')}`);
       },
     });
-    // The trainer compares two copies, and the pass checks one test video.
-    assert.ok(decodedClips(run) <= checkedClips + 2 + testClips + 1, `${decodedClips(run)}`);
+    // The pass also checks one test video.
+    assert.ok(decodedClips(run) <= checkedClips + comparedCopies + testClips + 1, `${decodedClips(run)}`);
     assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
   });
 

@@ -51,6 +51,8 @@ const table: Readonly<Record<string, { readonly may: readonly Role[]; readonly t
     '/thaw.v1.Jobs/Suspend': { may: ['operator'], token: 'open' },
     '/thaw.v1.Jobs/Watch': { may: roles, token: 'open' },
     '/thaw.v1.Samples/Fetch': { may: ['trainer'], token: 'always' },
+    '/thaw.v1.Preprocessing/Open': { may: ['trainer'], token: 'always' },
+    '/thaw.v1.Preprocessing/Report': { may: ['trainer'], token: 'always' },
     '/thaw.v1.Session/Open': { may: ['trainer'], token: 'always' },
   };
 

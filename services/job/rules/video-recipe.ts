@@ -152,7 +152,7 @@ export const videoRules: readonly RecipeRule[] = [
     since: 7,
     when: 'a video job has `lp-lora`',
     sets: `rank ${loraRank} in the attention and MLPs of a transformer's last ${adaptedBlocks} blocks, and in its patch embedding if it has at most ${adaptedBlocks}; or in the last third of a CNN`,
-    why: 'Further from the output, the gradient is mostly noise.',
+    why: 'Further from the output, bfloat16 distorts the gradient.',
     apply(recipe, { trunk }) {
       if (!hasVideoLora(recipe)) return recipe;
       const { model } = recipe;

@@ -90,11 +90,11 @@ export function coordinatorObjects(job: FineTuneJob, { image, podUsers }: Settin
 }
 
 /**
- * A coordinator takes up to 470 MB with a large dataset, and a pod that exceeds its request is evicted first. The
+ * A coordinator takes about 1 GB with a million videos, and a pod that exceeds its request is evicted first. The
  * features of a GPU job also pass through it at the speed of all trainers.
  */
 function defaultRequests({ spec }: FineTuneJob): Quantities {
-  const { cpu, memory } = spec.trainers.gpus > 0 ? { cpu: '1', memory: '1Gi' } : { cpu: '100m', memory: '512Mi' };
+  const { cpu, memory } = spec.trainers.gpus > 0 ? { cpu: '1', memory: '1536Mi' } : { cpu: '100m', memory: '512Mi' };
   const limits = jobContainer('coordinator', spec.coordinator).resources?.limits;
   // A request above the job's limit would make the pod invalid.
   const lower = (request: string, limit: string | number | undefined, amountOf: typeof bytesInQuantity) =>
