@@ -2,6 +2,7 @@
 // Each table is followed by the command that reproduces it and the machine it was measured on.
 
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
+import type { PhaseResult } from '../../../bench/large-video/phases.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
 import type { CopiesResult } from '../../../bench/video/copies.ts';
 import type { CopyAccuracyResult } from '../../../bench/video/copy-accuracy.ts';
@@ -34,6 +35,12 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   roofline: rooflineTable,
   'large-video': largeVideoTable,
   'video-plan': videoPlanTable,
+  phases: each<PhaseResult>(['phase', 'planned', 'measured', 'planned / measured'], (one) => [
+    one.phase,
+    `${Math.round(one.plannedSeconds)} s`,
+    `${Math.round(one.seconds)} s`,
+    (one.plannedSeconds / one.seconds).toFixed(2),
+  ]),
   copies: each<CopiesResult>(['per clip', 'CPU time in extraction', 'in a LoRA epoch', 'stored'], (one) => [
     one.defaults < 6 ? 'originals (`defaults: 5`)' : 'compact copies',
     ...[one.passSeconds, one.epochSeconds].map((time) => `${Math.round(1000 * time)} ms`),
