@@ -7,13 +7,12 @@ import type { PreprocessingReport__Output } from '@thaw/proto/gen/thaw/v1/Prepro
 import type { PreprocessingWork } from '@thaw/proto/gen/thaw/v1/PreprocessingWork.ts';
 import {
   beginPreprocessing,
-  ended,
+  followJob,
   onReport,
-  onTick,
   type Preprocessing,
   samplesDone,
 } from '../core/preprocessing/preprocessing.ts';
-import { isTerminal, type JobState } from '../core/state/state.ts';
+import type { JobState } from '../core/state/state.ts';
 
 export interface PreprocessorPool {
   readonly state: Preprocessing;
@@ -45,12 +44,6 @@ export function preprocessorPool(plan: PreprocessingPlan, { clock, log }: PoolPo
       const chunks = [...(state.chunks.assigned[incarnation]?.chunks ?? [])];
       return { chunks, isUnknown: !state.end && !(incarnation in state.pods) };
     },
-    tick(job) {
-      if (state.end) return;
-      if (isTerminal(job) || job.isPassOver || job.cursor.step > 0) update(ended(state, ''));
-      // A suspended job has no pods, and its time limits start again when it resumes.
-      else if (job.phase === 'Suspended') state = { ...state, progressAt: now(), enoughCoresAt: now() };
-      else update(onTick(job.members.length > 0 ? { ...state, holdsTrainers: false } : state, job.wanted, now()));
-    },
+    tick: (job) => update(followJob(state, job, now())),
   };
 }

@@ -4,7 +4,14 @@ import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { PreprocessingReport__Output } from '@thaw/proto/gen/thaw/v1/PreprocessingReport.ts';
 import { fc } from '../../../../test/support/fast-check.ts';
 import { noProgress } from '../progress/forecast.ts';
-import { beginPreprocessing, onReport, onTick, type Preprocessing, samplesDone, secondsLeft } from './preprocessing.ts';
+import {
+  beginPreprocessing,
+  followJob,
+  onReport,
+  type Preprocessing,
+  samplesDone,
+  secondsLeft,
+} from './preprocessing.ts';
 import { withCopiesMade, withPreprocessing } from './preprocessing-status.ts';
 
 const plan = {
@@ -31,10 +38,14 @@ interface SimulatedPod {
   readonly flags?: object;
 }
 
+const gathering = { phase: 'Gathering', cursor: { step: 0 }, members: [], wanted: 1 };
+
 /** Simulates pods that report every second. */
 class Job {
   state: Preprocessing;
   now = 0;
+  /** The differences of the job's own state from `gathering`. */
+  facts: object = {};
   readonly pods = new Map<string, SimulatedPod>();
   readonly #chunkSizes: number[];
 
@@ -64,7 +75,7 @@ class Job {
         }
         this.#report(name, pod);
       }
-      this.state = onTick(this.state, 1, this.now);
+      this.state = followJob(this.state, { ...gathering, ...this.facts } as never, this.now);
     }
     return this.state;
   }
@@ -166,6 +177,23 @@ describe('preprocessing', () => {
     const job = new Job({ pods: 1, chunks: 2 }, [5000, 5000]);
     job.start('a', 1);
     assert.deepEqual(job.until(hasEnded).end, { fallback: '' });
+  });
+
+  it('does not count a suspension toward the time limit', () => {
+    const job = new Job();
+    job.facts = { phase: 'Suspended' };
+    job.wait(1000);
+    job.facts = {};
+    job.until(hasEnded);
+    assert.equal(job.now, 1601);
+  });
+
+  it('keeps the pods working after a trainer has joined, until the extraction pass is over', () => {
+    const job = new Job();
+    job.facts = { members: [{}] };
+    assert.deepEqual([job.wait(1).holdsTrainers, job.state.end], [false, null]);
+    job.facts = { members: [{}], isPassOver: true };
+    assert.deepEqual(job.wait(1).end, { fallback: '' });
   });
 
   it('always ends, and never holds the trainers again', () => {

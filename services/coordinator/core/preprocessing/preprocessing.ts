@@ -5,7 +5,9 @@ import { sumOf } from '@thaw/common/data/sum.ts';
 import { durationText, plural } from '@thaw/common/text/number-text.ts';
 import type { PreprocessingPlan } from '@thaw/job/job-plan.ts';
 import type { PreprocessingReport__Output } from '@thaw/proto/gen/thaw/v1/PreprocessingReport.ts';
+import { isTerminalPhase } from '@thaw/results/phase.ts';
 import { allChunks, assignChunks, type Chunks, isStoreRefusing, withFinished } from '../extraction/chunks.ts';
+import type { JobState } from '../state/state.ts';
 
 /** Times are in monotonic seconds. */
 export interface Preprocessing {
@@ -84,9 +86,19 @@ export function onReport(state: Preprocessing, report: PreprocessingReport__Outp
 
 const noRoom = 'the shared store has no room for all copies';
 
-/** Call this about once per second. `trainers` is the number that the job asks for. */
-export function onTick(given: Preprocessing, trainers: number, now: number): Preprocessing {
-  if (given.end) return given;
+type JobFacts = Pick<JobState, 'phase' | 'isPassOver' | 'cursor' | 'members' | 'wanted'>;
+
+/** Call this about once per second. */
+export function followJob(state: Preprocessing, job: JobFacts, now: number): Preprocessing {
+  if (state.end) return state;
+  if (isTerminalPhase(job.phase) || job.isPassOver || job.cursor.step > 0) return ended(state, '');
+  // A suspended job has no pods, and its time limits start again when it resumes.
+  if (job.phase === 'Suspended') return { ...state, progressAt: now, enoughCoresAt: now };
+  return onTick(job.members.length > 0 ? { ...state, holdsTrainers: false } : state, job.wanted, now);
+}
+
+/** `trainers` is the number that the job asks for. */
+function onTick(given: Preprocessing, trainers: number, now: number): Preprocessing {
   const { plan, marks, samplesWorked } = given;
   const pods = Object.entries(given.pods).filter(([, { seenAt }]) => now - seenAt <= silentSecondsMax);
   const [cores, trainerCores] = [sumOf(pods.map(([, pod]) => pod.cores)), trainers * plan.trainerCores];
@@ -113,7 +125,7 @@ export function onTick(given: Preprocessing, trainers: number, now: number): Pre
   return { ...state, enoughCoresAt, holdsTrainers: state.holdsTrainers && !isNearlyDone };
 }
 
-export function ended(state: Preprocessing, fallback: string): Preprocessing {
+function ended(state: Preprocessing, fallback: string): Preprocessing {
   return { ...withPods(state, {}), holdsTrainers: false, end: state.end ?? { fallback } };
 }
 
