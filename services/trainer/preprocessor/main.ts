@@ -32,7 +32,7 @@ async function main(): Promise<void> {
   try {
     await Promise.race([work(), terminated]);
   } finally {
-    await Promise.race([preprocessor?.leave().catch(() => undefined), delay(leavingMilliseconds)]);
+    await Promise.race([preprocessor?.leave(), delay(leavingMilliseconds)]);
   }
 }
 

@@ -30,7 +30,7 @@ export interface PreprocessorOptions extends ConnectOptions {
 
 export interface Preprocessor {
   readonly failed: Promise<never>;
-  /** Stores the copies that are made, and gives up the unfinished chunks. */
+  /** Stores the copies that are made, and gives up the unfinished chunks. Logs a failure instead of rejecting. */
   leave(): Promise<void>;
 }
 
@@ -97,7 +97,13 @@ export async function startPreprocessor(options: PreprocessorOptions): Promise<P
       extractChunks({ link: reporter, revision: 0, extractor, featureWork: () => ({}) }),
       reporter.failed,
     ]),
-    leave: () => store.flush().finally(reporter.leave),
+    leave: () =>
+      store
+        .flush()
+        .finally(reporter.leave)
+        .catch((err: unknown) =>
+          log.warn({ err }, 'could not store the last copies; another process makes them again'),
+        ),
   };
 }
 
