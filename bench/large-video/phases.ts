@@ -1,4 +1,4 @@
-// Compares each phase of a default video job with `thaw plan --measure`. The videos and their decoding are real. Two cores
+// Compares each phase of a staged video job with `thaw plan --measure`. The videos and their decoding are real. Two cores
 // stand in for a preprocessing pod, and then for a GPU node's eight, so the simulated GPU is slowed fourfold.
 
 import type { GpuJobTime } from '@thaw/plan/gpu-job-time.ts';

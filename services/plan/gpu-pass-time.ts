@@ -113,8 +113,9 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
   const first = prepared.stages[0] as PreparedStage;
   const rows = first.stage.readsCopies && !readsFeatures(prepared, first) ? 0 : rowsOf(first);
   const copiedRows = first.stage.readsCopies ? Math.max(0, rows - passTested) : 0;
-  const originalShare =
-    (first.stage.readsCopies ? 0 : epochShare) + ((rows && passTested / tested) || 0) * (1 - epochShare);
+  const testedShare = rows > 0 && tested > 0 ? passTested / tested : 0;
+  /** The share of the files that the pass downloads for features, besides those for copies. */
+  const originalShare = (first.stage.readsCopies ? 0 : epochShare) + testedShare * (1 - epochShare);
   const last = regularStages(job.stages).at(-1);
   return {
     fileBytes: copying.fileBytes + fileBytes * originalShare,
@@ -149,7 +150,7 @@ export function passTimes(
 
 export interface PreprocessingTime {
   readonly pods: number;
-  /** Of all pods together. */
+  /** The cores of all pods. */
   readonly cores: number;
   readonly seconds: number;
   readonly coreHours: number;

@@ -12,11 +12,11 @@ import type { PreparedJob } from './prepared-job.ts';
 
 /** Two pods fit a node with 8 cores, and one fits a node with 4, next to its system pods. */
 const podCores = 3;
-/** About 660 cores saturate a workspace volume with 125 MB/s. */
+/** At a copy of 315 kB per core and second, this many pods write about 125 MB/s to the workspace volume. */
 const podsMax = 128;
-/** A core makes this many copies of 720p videos in an hour. The core hours do not depend on the number of pods. */
+/** At a second per copy, a core needs about half an hour for this many. The core hours do not depend on the number of pods. */
 const samplesPerCore = 2000;
-/** The pods pay if they save this much GPU time, and each core gets at least this much work. */
+/** Pods are used only if they save this much GPU time, and each of their cores gets at least this much work. */
 const workSecondsMin = { gpu: 300, core: 30 };
 /** The copies of a chunk fit in one pack, and take a pod under a minute. */
 const chunkSamplesMax = 64;
@@ -24,7 +24,7 @@ const timeoutSecondsDefault = 600;
 const memoryBytes = { process: 600e6, perCore: 300e6, perSample: 1200 };
 const temporaryBytes = 100e6;
 
-/** Whether trainers need nothing of the training and validation videos but their copies. */
+/** Whether trainers read the training and validation videos only through their compact copies. */
 export function canPreprocess({ job, defaults }: Pick<PreparedJob, 'job' | 'defaults'>): boolean {
   return defaults >= 7 && extractsFromCopies(job);
 }

@@ -16,7 +16,7 @@ export interface CopyOptions
     FeatureSourceOptions,
     'store' | 'counts' | 'board' | 'blockSize' | 'blocksAhead' | 'loadBlock' | 'wait' | 'checkCanceled' | 'onFull'
   > {
-  /** How many copies of each kind of writer are made again and compared. */
+  /** How many copies of each other writer are made again and compared. With 0, all writers are trusted. */
   readonly comparedCopies: number;
 }
 
@@ -48,14 +48,15 @@ export function cachedCopies({ key, rowBytes }: Pick<SampleCopies, 'key' | 'rowB
   };
 }
 
-/** A writer's copies are used unless one differs from this process's, so they outlive originals that were archived. */
+/** Rejects a writer only if a copy differs from this process's. Copies of archived videos cannot be compared, and are used. */
 async function verifyWriters(tier: PackTier, level: Level, refs: readonly SampleRef[], options: CopyOptions) {
   const keyOf = (ref: SampleRef): string => options.store.keyOf(ref);
   const [index, comparedMax] = [tier.indexOf(level), Math.min(options.comparedCopies, options.blockSize)];
   await tier.scan(level);
   for (const check of index.unverified) {
     const compared = refs.filter((ref) => index.find(keyOf(ref), check)).slice(0, comparedMax);
-    if (compared.length < Math.min(1, comparedMax)) continue;
+    // A writer that has none of these samples stays unverified until one of its copies is needed.
+    if (comparedMax > 0 && compared.length === 0) continue;
     const [stored, made] = await Promise.all([tier.read(level, compared.map(keyOf), check), remade(compared)]);
     const differs = made.some((copy, i) => copy !== 'bad' && stored[i] && Buffer.compare(copy, stored[i]) !== 0);
     index.settle(check, !differs);

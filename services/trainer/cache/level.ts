@@ -43,6 +43,7 @@ export function framedRef(ref: SampleRef, framing: Framing | undefined): SampleR
 export interface Level extends PackLevel {
   /** Set if features are stored as float16. Such a level is never used to compute other levels. */
   readonly isHalf?: true;
+  /** Set for compact copies. */
   readonly isCopy?: true;
 }
 
