@@ -4,6 +4,7 @@
 import { downloadScratchBytes } from '@thaw/common/data/download-budget.ts';
 import { chunkCount } from '@thaw/common/features/chunk-count.ts';
 import { bucketRetrySecondsDefault } from '@thaw/common/network/retry-deadline.ts';
+import { coresInQuantity } from '@thaw/common/text/byte-quantity.ts';
 import type { PreprocessingPlan } from '@thaw/job/job-plan.ts';
 import { extractsFromCopies } from '@thaw/job/remote-data.ts';
 import { defaultTopology } from '@thaw/schedule/step-time.ts';
@@ -58,8 +59,7 @@ export function preprocessingPlan(prepared: PreparedJob): PreprocessingPlan | nu
 /** The cores on which one pod decodes. */
 export function podCoresOf({ preprocessing }: PreparedJob): number {
   const { limits, requests } = preprocessing?.resources ?? {};
-  const cpu = String(limits?.cpu ?? requests?.cpu ?? podCores);
-  return Math.max(1, Math.floor(Number.parseFloat(cpu) / (cpu.endsWith('m') ? 1000 : 1)));
+  return Math.max(1, Math.floor(coresInQuantity(limits?.cpu ?? requests?.cpu ?? podCores)));
 }
 
 /** The pods get twice the cores that the trainers would have, so that the job also ends sooner. */

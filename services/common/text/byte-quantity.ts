@@ -22,3 +22,9 @@ export function bytesOfQuantity(text: string): number {
   const [, amount = '', unit = ''] = parts;
   return Math.floor(Number(amount) * (unitBytes[unit] ?? 1));
 }
+
+/** Parses a Kubernetes CPU quantity, such as 2 or `500m`. NaN if it is absent. */
+export function coresInQuantity(given: string | number | undefined): number {
+  const text = String(given);
+  return text.endsWith('m') ? Number(text.slice(0, -1)) / 1000 : Number(text);
+}

@@ -14,12 +14,13 @@ import {
 import { workspaceAffinity, workspaceLabel } from '@thaw/cluster/restricted-pod.ts';
 import { claimOf } from '@thaw/cluster/result-location.ts';
 import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
+import { coresInQuantity } from '@thaw/common/text/byte-quantity.ts';
 import { apiVersion, jobKind } from '@thaw/job/schema/job.ts';
 import { sweepKind } from '@thaw/sweep/schema.ts';
 import { stringify } from 'yaml';
 import { certificateKeys, credentialKeys, credentialsName } from './credentials.ts';
 import { deployment } from './deployment.ts';
-import { bytesInQuantity, coresInQuantity, jobContainer } from './job-container.ts';
+import { bytesInQuantity, jobContainer } from './job-container.ts';
 import type { Deployment, KubernetesObject, Quantities } from './kubernetes.ts';
 import { metaOf, selectorOf } from './owned.ts';
 import { doNotDisrupt, type EnvironmentVariable, scratch, secretFiles, secretValue } from './pod-template.ts';

@@ -17,8 +17,3 @@ export function bytesInQuantity(given: string | number | undefined): number | un
   const text = String(given ?? '');
   return byteQuantityPattern.test(text) ? bytesOfQuantity(text) : undefined;
 }
-
-export function coresInQuantity(given: string | number | undefined): number {
-  const text = String(given);
-  return text.endsWith('m') ? Number(text.slice(0, -1)) / 1000 : Number(text);
-}

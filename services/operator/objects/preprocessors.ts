@@ -2,10 +2,11 @@
 // only to the coordinator and the bucket, and listen on no port.
 
 import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { coresInQuantity } from '@thaw/common/text/byte-quantity.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { PreprocessingStatus__Output } from '@thaw/proto/gen/thaw/v1/PreprocessingStatus.ts';
 import { deployment } from './deployment.ts';
-import { coresInQuantity, jobContainer } from './job-container.ts';
+import { jobContainer } from './job-container.ts';
 import type { Deployment, Quantities } from './kubernetes.ts';
 import { type EnvironmentVariable, scratch } from './pod-template.ts';
 import type { Settings } from './settings.ts';

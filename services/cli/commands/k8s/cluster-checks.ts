@@ -3,8 +3,9 @@
 
 import { isGpuName } from '@thaw/cluster/names.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { coresInQuantity } from '@thaw/common/text/byte-quantity.ts';
 import { defaultClassCommand } from '@thaw/operator/core/pod-facts.ts';
-import { bytesInQuantity, coresInQuantity } from '@thaw/operator/objects/job-container.ts';
+import { bytesInQuantity } from '@thaw/operator/objects/job-container.ts';
 import type { ObjectMeta, Quantities } from '@thaw/operator/objects/kubernetes.ts';
 import type { SettingsData } from '@thaw/operator/objects/settings.ts';
 import { gpuTolerations } from '@thaw/operator/objects/trainer-size.ts';
