@@ -2,7 +2,7 @@
 // (ADR 51). This state is never stored: after a restart, the pods report which copies the shared store has.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { durationText, plural } from '@thaw/common/text/number-text.ts';
+import { durationWithUnits, plural } from '@thaw/common/text/number-text.ts';
 import type { PreprocessingPlan } from '@thaw/job/job-plan.ts';
 import type { PreprocessingReport__Output } from '@thaw/proto/gen/thaw/v1/PreprocessingReport.ts';
 import { isTerminalPhase } from '@thaw/results/phase.ts';
@@ -109,7 +109,7 @@ function onTick(given: Preprocessing, trainers: number, now: number): Preprocess
   const enoughCoresAt = hasEnough ? now : state.enoughCoresAt;
   const wasOutage = (state.waitedForBucketAt ?? Number.NEGATIVE_INFINITY) >= state.progressAt;
   const timeoutSeconds = plan.timeoutSeconds + (wasOutage ? plan.bucketRetrySeconds : 0);
-  const waited = durationText(timeoutSeconds);
+  const waited = durationWithUnits(timeoutSeconds);
   if (now - state.progressAt > timeoutSeconds)
     return ended(
       state,
