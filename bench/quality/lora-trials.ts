@@ -18,6 +18,8 @@ export const baseRecipe = {
   areaMin: 0.85,
   batch: 16,
   epochs: 3,
+  /** If set, each gradient is applied one step late, and computed at weights that are extrapolated by this many steps. */
+  forecast: null as number | null,
 };
 
 export type RecipeSettings = typeof baseRecipe;
@@ -25,6 +27,9 @@ export type RecipeSettings = typeof baseRecipe;
 /** Without crops, the frozen blocks of a deep model run only once. */
 const deep = (blocks: number) => ({ blocks, areaMin: 1, epochs: 1 });
 const upperHalf = { ...deep(24), adapted: 12 };
+
+const largeBatch = { blocks: 1, headEpochs: 50, batch: 64, epochs: 6 };
+const doubledRate = { rate: 2e-3, headRate: 10, attentionRate: 10 };
 
 type Trials = Readonly<Record<string, Partial<RecipeSettings>>>;
 
@@ -36,6 +41,10 @@ export const recipeTrials: Readonly<Record<'grid' | 'workouts', Trials>> = {
     'no-crops': { areaMin: 1 },
     'slow-head': { headRate: 1, attentionRate: 1 },
     'five-times': { rate: 5e-3, headRate: 25, attentionRate: 25, epochs: 1 },
+    'large-batch': largeBatch,
+    'large-batch-delayed': { ...largeBatch, forecast: 1.5 },
+    'large-batch-fast': { ...largeBatch, ...doubledRate },
+    'large-batch-fast-delayed': { ...largeBatch, ...doubledRate, forecast: 1 },
     '24-upper': upperHalf,
     '24-longer': { ...upperHalf, epochs: 3 },
     '24-high': { ...upperHalf, rate: 3e-3, headRate: 2, attentionRate: 1 },

@@ -135,16 +135,29 @@ def adapter_groups():
         yield dict(params=nn.ModuleList(map(add_lora, layers)).parameters(), lr=options['rate'] * options['layerDecay'] ** distance)
 
 
-def fit(cells_at, groups, batch_size, epochs, factor):
-    """`cells_at` takes positions in the training set. `factor` scales the rates by the progress in epochs. Returns the losses."""
+@torch.no_grad()
+def assign(weights, values):
+    for weight, value in zip(weights, values):
+        weight.copy_(value)
+
+
+def fit(cells_at, groups, batch_size, epochs, factor, forecast=None):
+    """`cells_at` takes positions in the training set. `factor` scales the rates by the progress in epochs. Returns the losses.
+    With `forecast`, a gradient is computed before the previous one is applied, at weights that are extrapolated by this many steps."""
     optimizer = torch.optim.Adam(groups, fused=True)
     scheduler = torch.optim.lr_scheduler.LambdaLR(optimizer, lambda step: factor((step + 1) / math.ceil(len(train) / batch_size)))
-    losses = []
+    weights = [one for group in optimizer.param_groups for one in group['params']]
+    losses, history = [], 2 * [[one.detach().clone() for one in weights]]
     for batch in (batch for _ in range(epochs) for batch in torch.tensor(np.random.permutation(len(train))).split(batch_size)):
         optimizer.zero_grad()
+        if forecast is not None:
+            history.append([one.detach().clone() for one in weights])
+            assign(weights, (older.lerp(old, 1 + forecast) for older, old in zip(history.pop(0), history[0])))
         loss = F.cross_entropy(head(cells_at(batch)), labels[train[batch]], label_smoothing=0.1)
         loss.backward()
-        nn.utils.clip_grad_norm_([one for group in optimizer.param_groups for one in group['params']], 1)
+        if forecast is not None:
+            assign(weights, history[1])
+        nn.utils.clip_grad_norm_(weights, 1)
         optimizer.step()
         scheduler.step()
         losses.append(loss.item())
@@ -175,7 +188,7 @@ head_scores = scores(frozen[held_out])
 
 epochs, start = options['epochs'], time.process_time()
 losses = fit(lambda batch: cells_of(train[batch], augment=True), [*adapter_groups(), *head.groups(options['headRate'], options['attentionRate'])], BATCH, epochs,
-             lambda at: 2 * at if at < 0.5 else (1 + math.cos(math.pi * (at - 0.5) / (epochs - 0.5))) / 2)
+             lambda at: 2 * at if at < 0.5 else (1 + math.cos(math.pi * (at - 0.5) / (epochs - 0.5))) / 2, options['forecast'])
 print(json.dumps(dict(
     clips=len(held_out), head=head_scores, cpuSeconds=round(time.process_time() - start), lora=scores(plain_cells(held_out)),
     trainLosses=[round(part.mean(), 2) for part in np.array_split(losses, 12)])))

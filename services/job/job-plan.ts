@@ -243,6 +243,7 @@ export interface StagePlan {
   readonly steps: number;
   /** Steps per all-reduce; absent if it is 1. */
   readonly localSteps?: number;
+  readonly overlapsSteps?: true;
   readonly advanceOn: AdvanceRule | null;
   /** The validation metric that decides which epoch of the stage is best. */
   readonly metric: string;

@@ -5,6 +5,7 @@ import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import type { MeasuredStage } from '@thaw/schedule/scale-estimate.ts';
 import {
   defaultTopology,
+  fastTopology,
   type StepCost,
   type StepTime,
   shardsPerTrainer,
@@ -98,13 +99,11 @@ export function largestShare({ job: { data } }: PreparedJob, gpus: number): numb
   return shardsPerTrainer(data.shards, gpus) / data.shards;
 }
 
-/** Links are assumed to be fast, because the coordinator notices a slow exchange, but not a fast one that it never tries. */
-const fastLinkBitsPerSecond = 25e9;
 const estimatedTrainersMax = 64;
 
 /** Each stage's likely training time on 1, 2, … trainers, from which the coordinator picks its first trainer group. */
 export function stageSecondsByTrainers(prepared: PreparedJob, placement: GpuLayout['placement']): number[][] {
-  const hardware = { ...defaultHardware, topology: { ...defaultTopology, linkBitsPerSecond: fastLinkBitsPerSecond } };
+  const hardware = { ...defaultHardware, topology: fastTopology };
   return prepared.stages.map(({ plan }, index) => {
     const [timeOn, steps] = [gpuStepTimes(prepared, index, hardware), expectedSteps(plan, index === 0)];
     return Array.from({ length: Math.min(prepared.plan.shards, estimatedTrainersMax) }, (_, i) =>

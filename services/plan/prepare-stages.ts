@@ -133,6 +133,7 @@ function stagePlan(
     stepsPerEpoch: perEpoch,
     steps: stageStepsMax(stage, perEpoch),
     ...(stage.localSteps && { localSteps: stage.localSteps }),
+    ...(stage.overlapsSteps && { overlapsSteps: true }),
     advanceOn,
     metric,
     optimizerState,

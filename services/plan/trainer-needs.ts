@@ -139,7 +139,8 @@ export function stageBytes(
   const emaCopies = stage.emaDecay === null ? 0 : 1;
   const state = gradientBytes * (1 + optimizerSlots + emaCopies);
   // With local steps, the shards take turns on one working copy of the state, one gradient and one int32 vector.
-  const shardVectors = localStepsOf(stage) > 1 ? 1 + optimizerSlots + 2 : ownedShards;
+  // Overlapped steps need as much, for their forecasts and sums.
+  const shardVectors = localStepsOf(stage) > 1 || stage.overlapsSteps ? 1 + optimizerSlots + 2 : ownedShards;
   const exchange = gradientBytes * (exchangeVectors + shardVectors);
   const block = blockSizeOf(graph) * floatBytes;
   const prefix = block * largestLive(graph, partition.prefix);

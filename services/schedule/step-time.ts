@@ -20,18 +20,27 @@ export interface ExchangeSize {
   readonly localSteps: number;
   /** Bytes of one all-reduce's vector on the network. */
   readonly wireBytes: number;
+  /** Whether the all-reduce runs during the next step. */
+  readonly overlapsSteps?: boolean | undefined;
 }
 
 export interface StepTime {
   /** Includes the exchange. */
   readonly stepSeconds: number;
-  /** The all-reduce of a round, spread over its steps. */
+  /** The all-reduce of a round, spread over its steps. Of an overlapped one, only the wait for it. */
   readonly exchangeSeconds: number;
 }
 
 /** The shards of the trainer that has the most, and that every step waits for. */
 export function shardsPerTrainer(shards: number, trainers: number): number {
   return Math.ceil(shards / trainers);
+}
+
+/** The numbers of trainers, up to `max`, whose busiest trainer has fewer shards than with one trainer less. */
+export function fasterTrainerCounts(shards: number, max = shards): number[] {
+  return Array.from({ length: Math.min(shards, max) }, (_, i) => i + 1).filter(
+    (count) => count === 1 || shardsPerTrainer(shards, count) < shardsPerTrainer(shards, count - 1),
+  );
 }
 
 /** The time of a step without the exchange. */
@@ -44,10 +53,19 @@ export function stepTime(step: ExchangeSize & StepCost, trainers: number, topolo
   const { shards, wireBytes, stepsPerEpoch, localSteps } = step;
   const active = Math.min(trainers, shards);
   const exchange = exchangeSeconds(active, wireBytes, topology) * exchangesPerStep(stepsPerEpoch, localSteps);
-  return { stepSeconds: computeSeconds(step, shards, active) + exchange, exchangeSeconds: exchange };
+  if (!step.overlapsSteps)
+    return { stepSeconds: computeSeconds(step, shards, active) + exchange, exchangeSeconds: exchange };
+  const { shardSeconds, fixedSeconds = 0 } = step;
+  const compute = computeSeconds({ shardSeconds }, shards, active);
+  // The host hides its part of the update too, if the sums arrive before the step's last micro-batches are queued.
+  const isHidden = active === 1 || exchange <= compute - queuedMicroBatches * shardSeconds;
+  const wait = isHidden ? 0 : Math.max(0, exchange - compute) + fixedSeconds;
+  return { stepSeconds: compute + wait, exchangeSeconds: wait };
 }
 
-export interface MeasuredGroup extends Pick<ExchangeSize, 'shards' | 'wireBytes'> {
+const queuedMicroBatches = 2;
+
+export interface MeasuredGroup extends Pick<ExchangeSize, 'shards' | 'wireBytes' | 'overlapsSteps'> {
   readonly trainers: number;
   readonly nodes: number;
   /** Whether further trainers join the same nodes. Otherwise, the number of trainers per node stays the same. */
@@ -57,12 +75,33 @@ export interface MeasuredGroup extends Pick<ExchangeSize, 'shards' | 'wireBytes'
 
 /** Returns the step time by number of trainers, calibrated to one group's measured compute and exchange times. */
 export function fitStep(group: MeasuredGroup, compute: number, exchange: number): (trainers: number) => number {
-  const { shards, wireBytes, isOneMachine } = group;
-  const shardSeconds = compute / shardsPerTrainer(shards, group.trainers);
+  const shardSeconds = compute / shardsPerTrainer(group.shards, group.trainers);
+  const computeOn = (trainers: number): number => computeSeconds({ shardSeconds }, group.shards, trainers);
+  if (!group.overlapsSteps) {
+    const exchangeOn = fitExchange(group, exchange);
+    return (trainers) => computeOn(trainers) + exchangeOn(trainers);
+  }
+  // An overlapped exchange shows its length only once the trainers wait for it.
+  const isWaitedFor = exchange > waitShareMin * compute;
+  const assumed = exchangeSeconds(group.trainers, group.wireBytes, fastTopology);
+  const exchangeOn = fitExchange(group, isWaitedFor ? compute + exchange : Math.min(compute, assumed));
+  return (trainers) => Math.max(computeOn(trainers), exchangeOn(trainers));
+}
+
+/** A shorter wait comes from jitter. */
+const waitShareMin = 0.1;
+
+/** Returns the time of the exchange by number of trainers, calibrated to that of one group. */
+function fitExchange(group: MeasuredGroup, exchange: number): (trainers: number) => number {
+  const { wireBytes, isOneMachine } = group;
   const modeled = (trainers: number) => {
     const nodes = isOneMachine ? Math.min(trainers, group.nodes) : Math.ceil((trainers * group.nodes) / group.trainers);
     const trainersPerNode = Math.ceil(trainers / nodes);
-    const topology = { ...defaultTopology, trainersPerNode, sharesMemory: isOneMachine };
+    const topology = {
+      ...(group.overlapsSteps ? fastTopology : defaultTopology),
+      trainersPerNode,
+      sharesMemory: isOneMachine,
+    };
     const { within, between } = exchangeParts(nodes * trainersPerNode, wireBytes, topology);
     return { within: group.exchangesPerStep * within, between: group.exchangesPerStep * between };
   };
@@ -73,7 +112,7 @@ export function fitStep(group: MeasuredGroup, compute: number, exchange: number)
   const betweenFactor = current.between === 0 ? 1 : (exchange - withinFactor * current.within) / current.between;
   return (trainers) => {
     const { within, between } = modeled(trainers);
-    return computeSeconds({ shardSeconds }, shards, trainers) + (withinFactor * within + betweenFactor * between);
+    return withinFactor * within + betweenFactor * between;
   };
 }
 
@@ -101,6 +140,9 @@ export const defaultTopology: Topology = {
   sharesMemory: false,
   hasTls: true,
 };
+
+/** What is assumed of unmeasured links, because the coordinator notices a slow exchange, but not a fast one that it never tries. */
+export const fastTopology: Topology = { ...defaultTopology, linkBitsPerSecond: 25e9 };
 
 /** Seconds for one all-reduce: a reduction within each node, then one between the nodes. */
 export function exchangeSeconds(trainers: number, wireBytes: number, topology = defaultTopology): number {

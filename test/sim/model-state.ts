@@ -7,6 +7,7 @@ import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
 import { noStatistics } from '@thaw/graph/stages/batch-statistics.ts';
 import type { MicroBatch, MicroBatchGradient, WeightsSnapshot } from '@thaw/trainer/engine/engine.ts';
+import { type Overlap, observingUpdates } from '@thaw/trainer/train/overlap/overlap.ts';
 import type { Replica } from '@thaw/trainer/train/rounds/replica.ts';
 import type { TrainedStages, TrainingStage } from '@thaw/trainer/train/stage/training-stage.ts';
 import { allocateState } from '@thaw/trainer/train/state/state-parts.ts';
@@ -30,6 +31,7 @@ export const microBatchAt = (at: ShardStep): MicroBatch => at as unknown as Micr
 
 export class ModelState implements TrainedStages {
   readonly #scenario: Scenario;
+  readonly #copy: () => Promise<void>;
   readonly #weights = new Map<string, Float32Array>();
   #state: TrainState = new Map();
   #open: { readonly index: number; readonly stage: TrainingStage } | null = null;
@@ -39,7 +41,9 @@ export class ModelState implements TrainedStages {
   /** The last step that was applied to this state. It is null for a new, restored or received state. */
   appliedStep: number | null = null;
 
-  constructor(scenario: Scenario) {
+  /** `copy` waits for a copy from or to the GPU. */
+  constructor(scenario: Scenario, copy: () => Promise<void>) {
+    this.#copy = copy;
     this.#scenario = scenario;
     this.#replace(new Map());
   }
@@ -99,7 +103,7 @@ export class ModelState implements TrainedStages {
 
   #openStage(index: number, reset: boolean): TrainingStage {
     const { plan, optimizers, localSteps } = this.#scenario;
-    const { name, stepsPerEpoch, steps } = plan.stages[index] as Scenario['plan']['stages'][number];
+    const { name, stepsPerEpoch, steps, overlapsSteps } = plan.stages[index] as Scenario['plan']['stages'][number];
     const tensors = stageTensors(index);
     const { layout, specs } = tensors;
     const rule: UpdateRule = {
@@ -110,11 +114,12 @@ export class ModelState implements TrainedStages {
       l2sp: 0.01,
       pretrained: source,
       clipNorm: 1,
+      overlapsSteps,
       emaDecay: null,
       stage: { index, name },
     };
     this.#changes += 1;
-    enterStage(this.#state, specs, { optimizer: rule.optimizer, reset, source });
+    enterStage(this.#state, specs, { ...rule, reset, source });
     const step = cpuStep({
       model: { writeWeights: (values) => this.#write(values), adoptWeights: noDevice },
       program: {
@@ -123,6 +128,7 @@ export class ModelState implements TrainedStages {
           this.gradients(tensors, batch as unknown as ShardStep, target),
         gradientsOnDevice: noDevice,
         featuresOnDevice: noDevice,
+        uploadBatch: noDevice,
       },
       state: this.#state,
       rule,
@@ -139,7 +145,15 @@ export class ModelState implements TrainedStages {
         this.#changes += 1;
         return inPieces(step.beginRound(round), layout.length);
       },
-      stage: { name, learningRate: 0.01, warmupSteps: 2, curve: 'linear', localSteps: localSteps[index] as number },
+      beginOverlap: () => observingUpdates(this.#delayed(step.beginOverlap()), () => this.#changes++),
+      stage: {
+        name,
+        learningRate: 0.01,
+        warmupSteps: 2,
+        curve: 'linear',
+        localSteps: localSteps[index] as number,
+        ...(overlapsSteps && { overlapsSteps }),
+      },
       layout,
       statistics: { moved: noStatistics },
       stepsPerEpoch,
@@ -148,6 +162,28 @@ export class ModelState implements TrainedStages {
       onNonFinite: 'skipStep',
       hasAccuracy: true,
       gradientBuffers: (shards) => shards,
+    };
+  }
+
+  /** Makes the copies take time, as on a GPU, so that the two tasks of the pipeline interleave in many ways. */
+  #delayed(overlap: Overlap): Overlap {
+    const later = async <T>(work: Promise<T>): Promise<T> => (await Promise.all([work, this.#copy()]))[0];
+    return {
+      ...overlap,
+      upload: (work) => later(overlap.upload(work)),
+      begin(number) {
+        const step = overlap.begin(number);
+        return {
+          ...step,
+          collect: (isAlone) => later(step.collect(isAlone)),
+          async apply(reduced, learningRate, queued) {
+            await later(Promise.resolve());
+            const applied = await step.apply(reduced, learningRate, queued);
+            queued();
+            return later(Promise.resolve(applied));
+          },
+        };
+      },
     };
   }
 

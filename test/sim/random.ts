@@ -22,6 +22,7 @@ const purposes = {
   subsets: 16,
   restarts: 17,
   fallback: 18,
+  overlap: 19,
 } as const;
 
 export type Purpose = keyof typeof purposes;

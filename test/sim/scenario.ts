@@ -131,7 +131,7 @@ export function scenarioOf(seed: number): Scenario {
   };
   const paced = chance.happens(0.2) ? withLongSteps(drawn) : drawn;
   return withPolicyFaults(
-    withBadNodes(withIdling(withMesh(withSharing(withFallback(withRestarts(withSubsets(paced))))))),
+    withBadNodes(withIdling(withMesh(withSharing(withFallback(withRestarts(withSubsets(withOverlap(paced)))))))),
   );
 }
 
@@ -170,6 +170,15 @@ function withFallback(drawn: Scenario): Scenario {
     second,
     { ...last, isFallback: true },
   ];
+  return { ...drawn, plan: { ...drawn.plan, stages } };
+}
+
+function withOverlap(drawn: Scenario): Scenario {
+  const chance = seededRandom(drawn.seed, 'overlap');
+  const stages = drawn.plan.stages.map(
+    (stage, index): StagePlan =>
+      chance.happens(0.4) && drawn.localSteps[index] === 1 ? { ...stage, overlapsSteps: true } : stage,
+  );
   return { ...drawn, plan: { ...drawn.plan, stages } };
 }
 

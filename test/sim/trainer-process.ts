@@ -80,7 +80,7 @@ export class TrainerProcess implements Identity {
     const { nodes } = world.scenario;
     this.node = nodes === 0 ? '' : `node-${this.pid % nodes}`;
     this.#clock = new ProcessClock(world.time, world.clockRate());
-    this.state = new ModelState(world.scenario);
+    this.state = new ModelState(world.scenario, () => this.work([0, world.scenario.compute[1]]));
     this.link = simulatedLink(this, this.#inbox);
     this.collective = new SimulatedCollective(this);
     this.#stateCollective = new SimulatedCollective(this);

@@ -75,7 +75,7 @@ async function open(path: 'host' | 'device', options: Case) {
     ...changes,
   };
   const state: TrainState = new Map();
-  enterStage(state, tensors, { optimizer: rule.optimizer, reset: false, source });
+  enterStage(state, tensors, { ...rule, reset: false, source });
   holdStatistics(state, statisticsNames(running), source);
   const statistics = { layout: running, samplesMax: 12, contributionsMax: 3 };
   const stepOptions = { model, program, state, rule, shards: 3, statistics };

@@ -7,7 +7,7 @@ import type { PassTimes } from '@thaw/plan/gpu-pass-time.ts';
 import { type AdvisedStageTime, type GpuEstimate, type GpuScaling, gainSecondsMin } from '@thaw/plan/gpu-scaling.ts';
 import type { Placement } from '@thaw/plan/gpu-step-time.ts';
 import { localLearningRateMax } from '@thaw/schedule/local-steps-advice.ts';
-import type { Topology } from '@thaw/schedule/step-time.ts';
+import { fasterTrainerCounts, type Topology } from '@thaw/schedule/step-time.ts';
 import { wrapText } from '@thaw/terminal/display-width.ts';
 import { defaultColumns, elideEnd } from '@thaw/terminal/text-columns.ts';
 
@@ -38,6 +38,7 @@ export function gpuScalingLines(scaling: GpuScaling, topology: Topology, hasPres
     ...placements.flatMap((placement) => ['', ...tableLines(scaling, placement)]),
     '',
     ...adviceLines(scaling, hasPreset),
+    ...countLines(scaling),
   ];
 }
 
@@ -125,6 +126,18 @@ function adviceLines({ estimates, advisedGpus }: GpuScaling, hasPreset: boolean)
     const text = `${where}, ${gpus} GPUs are ${speedup} times as fast as one${note}`;
     return [settings.length > 0 ? `${text}; set` : text, ...settings, ...(settings.length > 0 ? rateLines(best) : [])];
   });
+}
+
+/** Names the numbers of GPUs that are worth requesting, because the table has only powers of two. */
+function countLines({ estimates, advisedGpus }: GpuScaling): string[] {
+  const gpus = Math.max(...Object.values(advisedGpus));
+  const shards = estimates.find((one) => one.gpus === gpus)?.advised.shards ?? 1;
+  const counts = fasterTrainerCounts(shards, gpus);
+  const consecutive = counts.filter((count, index) => count === index + 1).length;
+  if (consecutive === counts.length) return [];
+  const listed = [`1 to ${consecutive}`, ...counts.slice(consecutive)].join(', ');
+  const text = `with ${shards} shards, use one of these numbers of GPUs: ${listed}. Any other trains as fast as the next lower one`;
+  return wrapText(text, defaultColumns);
 }
 
 function rateLines({ advised: { shards, stages } }: GpuEstimate): string[] {

@@ -224,6 +224,7 @@ function runningStage({ state, train, beats, now }: Observed, tried: RunningStag
     shards: state.plan.shards,
     stepsPerEpoch,
     exchangesPerStep: exchangesPerStep(stepsPerEpoch, localStepsOf(plan)),
+    overlapsSteps: plan.overlapsSteps,
     left,
     expectedSteps: expectedSteps(plan, isFirst),
     expectedLeft: likelySteps({ plan, left, isFirst, record }),

@@ -21,6 +21,7 @@ import { hasClips } from './input-rules.ts';
 import { adapterRounds, epochSteps } from './large-dataset.ts';
 import { allowsLinearProbe, probeLearningRate } from './linear-probe.ts';
 import { attentionLayers, hasLoraPreset, loraLayers, loraMetric, loraMicroBatch, loraRank } from './lora-preset.ts';
+import { headShards, overlappedRateFactor, overlapsSteps } from './overlapped-steps.ts';
 import { isInVersion, type Rule, type RuleContext } from './rule.ts';
 import { defaultLearningRate, resolveStage, type ScheduleFacts, type StageRule, usesSgd } from './stage-draft.ts';
 
@@ -179,13 +180,14 @@ function loraStageOf(facts: ScheduleFacts): ResolvedStage {
   const { data, train } = facts.spec;
   const microBatch = loraMicroBatch(facts);
   const epochs = Math.ceil(length.clips / facts.trainSamples);
+  const rateFactor = overlapsSteps(facts) ? overlappedRateFactor(facts.shards * microBatch) : 1;
   const stage = resolveStage(
     {
       name: 'lora',
       trainable: ['head/**', allAdapters],
       epochs: train.schedule?.epochs ?? Math.min(length.epochsMax, Math.max(length.epochsMin, epochs)),
       microBatch,
-      learningRate: train.optimizer ? facts.learningRate : peakLearningRate,
+      learningRate: train.optimizer ? facts.learningRate : Number((rateFactor * peakLearningRate).toPrecision(2)),
       warmup: Math.min(warmupStepsMax, Math.ceil(epochSteps(microBatch, facts) / 2)),
       curve: 'cosine',
       optimizerState: 'reset',
@@ -195,7 +197,7 @@ function loraStageOf(facts: ScheduleFacts): ResolvedStage {
   );
   return {
     ...stage,
-    ...adapterRounds(stage, facts),
+    ...(overlapsSteps(facts) ? { overlapsSteps: true } : adapterRounds(stage, facts)),
     ...(data.views === undefined && Boolean(facts.samples?.augment.length) && { views: 'fresh' }),
     headRateFactor: headRateFactor(facts),
     clipNorm: 1,
@@ -225,7 +227,13 @@ export function headStageFacts(facts: ScheduleFacts): ScheduleFacts {
   const preset = 'linear-probe';
   const train = { ...fields, schedule: { preset }, ...(usesSgd(facts) && { optimizer }) } as const;
   const learningRate = usesSgd(facts) ? facts.learningRate : defaultLearningRate(facts);
-  return { ...withHeadSamples(facts), spec: { ...facts.spec, model, train }, preset, learningRate };
+  return {
+    ...withHeadSamples(facts),
+    shards: headShards(facts),
+    spec: { ...facts.spec, model, train },
+    preset,
+    learningRate,
+  };
 }
 
 export function hasVideoLora(spec: JobSpec): boolean {

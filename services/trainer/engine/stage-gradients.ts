@@ -23,7 +23,7 @@ import {
   targetsOf,
   valuesFrom,
 } from './compiled-stage.ts';
-import { type Device, disposeAll } from './device/device.ts';
+import { type Device, disposeAll, settled } from './device/device.ts';
 import { deviceDropout } from './device/device-dropout.ts';
 import { fusedBatchNorm, hasLeadingSamples, isFusable } from './device/fused-batch-norm.ts';
 import { entriesOf, paddedLayout, paddedLength, rowElements, unpad } from './device/padded-layout.ts';
@@ -32,9 +32,12 @@ import { withTrainingRemedies } from './gpu-memory-error.ts';
 import { matchedTargets } from './matched-targets.ts';
 import { type MeasuredMoments, measureMoments } from './measured-moments.ts';
 import type { StagePrefix } from './stage-prefix.ts';
-import type { DeviceTrace, Feed, TensorFunction } from './tensor-function.ts';
+import type { DeviceTrace, Feed, TensorFunction, UploadedInputs } from './tensor-function.ts';
 
-type StageGradients = Pick<StageProgram, 'gradients' | 'gradientsOnDevice' | 'featuresOnDevice' | 'dispose'>;
+type StageGradients = Pick<
+  StageProgram,
+  'gradients' | 'gradientsOnDevice' | 'featuresOnDevice' | 'uploadBatch' | 'dispose'
+>;
 type Outputs<T> = [gradient: T, losses: T, logits: T, moments?: T];
 /** A micro-batch with the outputs of a previous forward pass, which are empty unless the loss has a matcher. */
 type PredictedBatch = MicroBatch & { readonly outputs: Float32Array };
@@ -61,14 +64,16 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
     outputs: forward?.run(batch)[0] ?? new Float32Array(0),
   });
 
-  const gradientsOnDevice = (batch: MicroBatch): DeviceGradient => {
+  const passOf = (batch: MicroBatch) => (fused && hasLeadingSamples(batch) ? fused : unfused(batch));
+
+  const gradientsOnDevice = (batch: MicroBatch, uploaded?: UploadedInputs): DeviceGradient => {
     invariant(!!residency, 'this engine has no device');
-    const pass = fused && hasLeadingSamples(batch) ? fused : unfused(batch);
-    const tensors = withTrainingRemedies(microBatch, () => pass.call(predicted(batch)));
+    const tensors = withTrainingRemedies(microBatch, () => passOf(batch).call(predicted(batch), uploaded));
     const [gradient, losses, logits, moments] = tensors as Outputs<tf.Tensor>;
     return {
       gradient: residency.of(gradient),
       moments: moments ? residency.of(moments) : null,
+      prefetchSums: () => residency.device.prefetch(residency.of(losses), residency.of(logits)),
       sums: () =>
         lossSums(program, batch, { losses: losses.dataSync<'float32'>(), outputs: logits.dataSync<'float32'>() }),
       dispose: () => tf.dispose(tensors),
@@ -79,12 +84,16 @@ export function stageGradients(program: Program, prefix: StagePrefix): StageGrad
     gradientsOnDevice,
     featuresOnDevice(features) {
       invariant(!!residency, 'this engine has no device');
-      const tensor = prefix.tensorOf(features, microBatch);
-      try {
-        return residency.device.share(residency.of(tensor));
-      } finally {
-        tensor.dispose();
-      }
+      return residency.release(prefix.tensorOf(features, microBatch));
+    },
+    async uploadBatch(batch) {
+      // A matcher's targets depend on a forward pass with the weights of the step.
+      const others = forward ? null : passOf(batch).upload(predicted(batch));
+      const [features, inputs] = await settled([prefix.upload(batch.features, microBatch), others]);
+      return {
+        gradients: () => gradientsOnDevice({ ...batch, features }, inputs ?? undefined),
+        dispose: () => disposeAll([features, inputs]),
+      };
     },
     gradients(batch, gradient = new Float32Array(layout.length)) {
       if (residency) return download(residency.device, gradientsOnDevice(batch), layout, gradient);
@@ -127,7 +136,7 @@ function compileGradients(
   return options.compile((feed, rowByRow, trace) => {
     const logitsOf = requireLogits(program);
     const measured = measureMoments(program.statistics, feed);
-    const rows = feed(({ features }) => prefix.tensorOf(features, microBatch)) as tf.Tensor2D;
+    const rows = feed(({ features }) => prefix.tensorOf(features, microBatch), 'resident') as tf.Tensor2D;
     const inputs = splitBoundary(graph, partition, rows);
     const targets = targetsFrom(program, inputs, () =>
       feed((batch) => (matcher ? matchedTargets(matcher, batch) : targetsOf(program, batch))),

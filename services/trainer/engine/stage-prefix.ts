@@ -8,6 +8,7 @@ import { disposeFolded, type FoldedWeights, foldWeights } from '../model/folded-
 import { joinBoundary } from './boundary-rows.ts';
 import { withChunkedAttention } from './chunked-layers.ts';
 import { type Program, valuesFrom } from './compiled-stage.ts';
+import type { DeviceTensor } from './device/device.ts';
 import type { Features } from './engine.ts';
 import { feedSamples } from './model-input.ts';
 import type { TensorFunction } from './tensor-function.ts';
@@ -18,6 +19,13 @@ export interface StagePrefix {
   start(samples: Uint8Array): () => Float32Array[];
   /** Returns the features of `rows` samples as a tensor, [rows x windows, boundaryFloats]. */
   tensorOf(features: Features, rows: number): tf.Tensor;
+  /** Like tensorOf(). Samples move to the device in the background, and are converted only when they are used. */
+  upload(features: Features, rows: number): Promise<UploadedFeatures>;
+  dispose(): void;
+}
+
+interface UploadedFeatures {
+  assemble(): DeviceTensor;
   dispose(): void;
 }
 
@@ -42,15 +50,28 @@ export function compilePrefix(program: Program): StagePrefix {
     passes.set(length, pass);
     return pass;
   };
+  const tensorOf: StagePrefix['tensorOf'] = (features, rows) => {
+    if (features instanceof Float32Array)
+      return tf.tensor2d(features, [rows * windowsOfSample(graph), partition.boundaryFloats]);
+    if ('samples' in features) return passFor(features.samples).call(features.samples)[0] as tf.Tensor;
+    invariant(!!residency, 'this engine has no device');
+    return residency.adopt(features.assemble());
+  };
   return {
     features: (samples) => passFor(samples).run(samples)[0] as Float32Array,
     start: (samples) => passFor(samples).start(samples),
-    tensorOf(features, rows) {
-      if (features instanceof Float32Array)
-        return tf.tensor2d(features, [rows * windowsOfSample(graph), partition.boundaryFloats]);
-      if ('samples' in features) return passFor(features.samples).call(features.samples)[0] as tf.Tensor;
+    tensorOf,
+    async upload(features, rows) {
       invariant(!!residency, 'this engine has no device');
-      return residency.adopt(features.assemble());
+      const samples = 'samples' in features && features.samples;
+      const uploading = samples && passFor(samples).upload(samples);
+      if (!uploading) {
+        const tensor = residency.release(tensorOf(features, rows));
+        return { assemble: () => residency.device.share(tensor), dispose: () => tensor.dispose() };
+      }
+      const inputs = await uploading;
+      const assemble = (): DeviceTensor => residency.release(passFor(samples).call(samples, inputs)[0] as tf.Tensor);
+      return { assemble, dispose: inputs.dispose };
     },
     dispose() {
       for (const pass of passes.values()) pass.dispose();

@@ -5,15 +5,19 @@
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { Compiler } from '../model/execute.ts';
+import type { DeviceTensor } from './device/device.ts';
 import type { GraphOps } from './device/graph-ops.ts';
 import type { Node } from './tensorflow/graph.ts';
 import type { Constant } from './tensorflow/tensor-memory.ts';
 
-/** Declares an input of fixed shape, which is created from each call's argument. */
-export type Feed<Argument> = (make: (argument: Argument) => tf.Tensor) => tf.Tensor;
+/**
+ * Declares an input of fixed shape, which is created from each call's argument. An input that is `resident` comes from the
+ * engine's memory, so upload() leaves it to the call.
+ */
+export type Feed<Argument> = (make: (argument: Argument) => tf.Tensor, origin?: 'resident') => tf.Tensor;
 
 /** Feeds a tensor that the model owns, independent of the argument. */
-export type FeedConstant = (constant: () => tf.Tensor) => tf.Tensor;
+export type FeedConstant = (constant: () => tf.Tensor, origin: 'resident') => tf.Tensor;
 
 /**
  * Applies a row-wise computation to inputs with equal row counts. `columns` is the output width of a matmul on the
@@ -55,7 +59,18 @@ export interface TensorFunction<Argument> {
   /** Like run(), without waiting for a device. The returned function must be called once, and returns the values. */
   start(argument: Argument): () => Float32Array[];
   /** Runs the computation and leaves its outputs in the engine. The caller disposes them. */
-  call(argument: Argument): tf.Tensor[];
+  call(argument: Argument, uploaded?: UploadedInputs): tf.Tensor[];
+  /**
+   * Moves the inputs of a later call to the device in the background. The argument's values may change as soon as this
+   * returns. Returns null without a device, and before the first call.
+   */
+  upload(argument: Argument): Promise<UploadedInputs> | null;
+  dispose(): void;
+}
+
+export interface UploadedInputs {
+  /** The inputs in the order of their declaration, with gaps for the resident ones. */
+  readonly tensors: readonly (DeviceTensor | undefined)[];
   dispose(): void;
 }
 
@@ -79,6 +94,7 @@ export const runEagerly: Compile = <Argument>(build: Build<Argument>): TensorFun
   };
   return {
     call: (argument) => callEagerly(build, argument),
+    upload: () => null,
     run,
     start(argument) {
       const values = run(argument);

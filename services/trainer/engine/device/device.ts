@@ -1,6 +1,7 @@
 // Tensors that stay on a device, and graphs that run on them. Every graph is a function of one TensorFlow eager
 // context, because functions share tensors and sessions do not. On a GPU, a call returns as soon as its kernels are
-// queued; uploads and downloads wait for the queue.
+// queued. An upload or download waits for the kernels that were queued before it, so it leaves the GPU idle unless it runs
+// in the background while more kernels are queued.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { gpuElementsMax } from '@thaw/common/tensors/gpu-limits.ts';
@@ -109,6 +110,23 @@ export class Device {
     } finally {
       onCpu.dispose();
     }
+  }
+
+  /** Like upload(), on another thread. The values may change as soon as this returns. */
+  uploadInBackground(constant: Constant): Promise<DeviceTensor> {
+    return this.#copyInBackground(copyToTensor(this.library, constant), specOf(constant));
+  }
+
+  /** Like write(), with the upload on another thread. */
+  writeInBackground(spec: TensorSpec, fill: (values: ElementValues) => void): Promise<DeviceTensor> {
+    const { pointer, values } = allocateTensor(this.library, spec);
+    fill(values);
+    return this.#copyInBackground(pointer, spec);
+  }
+
+  /** Downloads tensors on other threads. TensorFlow keeps the values, so that read() no longer waits for the device. */
+  async prefetch(...tensors: readonly DeviceTensor[]): Promise<void> {
+    await settled(tensors.map((tensor) => this.readInBackground(tensor, () => [])));
   }
 
   /** Downloads a tensor. The values are valid only during `consume`. */
@@ -231,8 +249,7 @@ export class Device {
     try {
       return call();
     } catch (thrown) {
-      const isFull = thrown instanceof ThawError && thrown.code === 'GpuOutOfMemory';
-      if (isFull && this.caches.evict()) return this.#evictingIfFull(call);
+      if (isOutOfMemory(thrown) && this.caches.evict()) return this.#evictingIfFull(call);
       throw thrown;
     }
   }
@@ -242,6 +259,24 @@ export class Device {
       return this.copy(tensor, spec);
     } finally {
       this.library.TF_DeleteTensor(tensor);
+    }
+  }
+
+  /** Takes over a TF_Tensor. If the device is full, a blocking upload makes room. */
+  async #copyInBackground(tensor: Pointer, spec: TensorSpec): Promise<DeviceTensor> {
+    const { library, observer } = this;
+    if (spec.dtype === 'int32') return this.#uploadTemporary(tensor, spec);
+    const onCpu = this.#checked((status) => library.TFE_NewTensorHandle(tensor, status));
+    observer?.beginDeviceCall();
+    try {
+      return this.#tensor(await library.uploadInBackground(onCpu, this.#context, this.#name), spec);
+    } catch (thrown) {
+      if (!isOutOfMemory(thrown)) throw thrown;
+      return this.copy(tensor, spec);
+    } finally {
+      observer?.endDeviceCall();
+      library.TFE_DeleteTensorHandle(onCpu);
+      library.TF_DeleteTensor(tensor);
     }
   }
 
@@ -268,6 +303,10 @@ export class Device {
   }
 }
 
+function isOutOfMemory(thrown: unknown): boolean {
+  return thrown instanceof ThawError && thrown.code === 'GpuOutOfMemory';
+}
+
 function requireIndexable(shape: readonly number[]): void {
   if (elementsOf(shape) <= gpuElementsMax) return;
   throw new ThawError(
@@ -279,6 +318,17 @@ function requireIndexable(shape: readonly number[]): void {
 
 export function disposeAll(owned: Iterable<{ dispose(): void } | null | undefined>): void {
   for (const one of owned) one?.dispose();
+}
+
+/**
+ * Like Promise.all(), for work on other threads. It rejects only after all work has ended, because the caller then frees
+ * the memory that the threads use, and it disposes the results that the caller will not get.
+ */
+export async function settled<const Work extends readonly unknown[]>(work: Work) {
+  const results = await Promise.allSettled<readonly unknown[]>(work);
+  if (results.some(({ status }) => status === 'rejected'))
+    disposeAll(results.map((result) => ('value' in result ? (result.value as { dispose(): void } | undefined) : null)));
+  return Promise.all(work);
 }
 
 let live = 0;

@@ -10,6 +10,8 @@ export interface Residency {
   adopt(tensor: DeviceTensor): tf.Tensor;
   /** Returns the device tensor that a tfjs tensor owns. */
   of(tensor: tf.Tensor): DeviceTensor;
+  /** Disposes a tfjs tensor, and returns its device tensor, which the caller then owns. */
+  release(tensor: tf.Tensor): DeviceTensor;
 }
 
 export function residencyOf(backend: TensorflowBackend): Residency | null {
@@ -19,5 +21,12 @@ export function residencyOf(backend: TensorflowBackend): Residency | null {
     device,
     adopt: (tensor) => tf.engine().makeTensorFromTensorInfo(backend.adopt(tensor, device)),
     of: ({ dataId }) => backend.residentOf(dataId, device),
+    release(tensor) {
+      try {
+        return device.share(backend.residentOf(tensor.dataId, device));
+      } finally {
+        tensor.dispose();
+      }
+    },
   };
 }

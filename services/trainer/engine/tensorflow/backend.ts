@@ -35,8 +35,8 @@ interface Operation {
 
 /** A graph that is ready to run, for any inputs of the same shapes. */
 export interface Executable {
-  /** Only a device takes constants as inputs. */
-  run(inputs: readonly (tf.TensorInfo | Constant)[]): tf.TensorInfo[];
+  /** Only a device takes constants and its own tensors as inputs. */
+  run(inputs: readonly (tf.TensorInfo | Constant | DeviceTensor)[]): tf.TensorInfo[];
   dispose(): void;
 }
 

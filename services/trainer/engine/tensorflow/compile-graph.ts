@@ -4,10 +4,10 @@ import * as tf from '@tensorflow/tfjs-core';
 import { gpuRowsPerChunk } from '@thaw/common/tensors/gpu-limits.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
-import type { Device } from '../device/device.ts';
+import { type Device, disposeAll, settled } from '../device/device.ts';
 import { graphOps } from '../device/graph-ops.ts';
 import type { EngineOptions } from '../engine.ts';
-import type { Build, Compile, DeviceTrace, TensorFunction } from '../tensor-function.ts';
+import type { Build, Compile, DeviceTrace, Feed, TensorFunction, UploadedInputs } from '../tensor-function.ts';
 import { compilerOf } from '../xla/compiler.ts';
 import { link } from '../xla/link.ts';
 import { Tape } from '../xla/tape.ts';
@@ -17,8 +17,14 @@ import { buildGraph, type GraphBuilder, type Node, type Signature } from './grap
 import { type Constant, specOf } from './tensor-memory.ts';
 
 interface Program<Argument> {
-  run(argument: Argument): tf.TensorInfo[];
+  run(argument: Argument, uploaded?: UploadedInputs): tf.TensorInfo[];
+  readonly feeds: readonly Fed<Argument>[];
   dispose(): void;
+}
+
+interface Fed<Argument> {
+  make(argument: Argument): tf.TensorInfo | Constant;
+  readonly origin?: 'resident' | undefined;
 }
 
 /** Maximum elements of a constant in a graph that feeds larger tensors. */
@@ -39,11 +45,11 @@ export function compileGraphs(
   const building = { backend, device, compileMode, chunkHeight, feedsConstants: isBrief || device !== null };
   return <Argument>(build: Build<Argument>): TensorFunction<Argument> => {
     let program: Program<Argument> | null = null;
-    const call = (argument: Argument): tf.Tensor[] => {
+    const call = (argument: Argument, uploaded?: UploadedInputs): tf.Tensor[] => {
       const isFirst = program === null;
       program ??= compile({ ...building, graph: buildGraph(library, products, hidesShapes) }, build, argument);
       const { run } = program;
-      const outputs = tf.tidy(() => run(argument).map(tensorOf));
+      const outputs = tf.tidy(() => run(argument, uploaded).map(tensorOf));
       // The first run allocates several times the size of the graph's constants, mostly for temporary copies.
       if (isFirst) library.trimHeap();
       return outputs;
@@ -57,6 +63,7 @@ export function compileGraphs(
       });
     return {
       call,
+      upload: (argument) => program && device && uploadInputs({ backend, device }, program.feeds, argument),
       run: (argument, into) => read(call(argument), into),
       start(argument) {
         const outputs = call(argument);
@@ -68,6 +75,23 @@ export function compileGraphs(
       },
     };
   };
+}
+
+async function uploadInputs<Argument>(
+  { backend, device }: { readonly backend: TensorflowBackend; readonly device: Device },
+  feeds: readonly Fed<Argument>[],
+  argument: Argument,
+): Promise<UploadedInputs> {
+  const upload = (input: tf.TensorInfo | Constant) =>
+    'dataId' in input
+      ? backend.view(input.dataId, (values) => device.uploadInBackground({ shape: input.shape, values }))
+      : device.uploadInBackground(input);
+  const uploads: (ReturnType<typeof upload> | undefined)[] = [];
+  tf.tidy(() => {
+    for (const { make, origin } of feeds) uploads.push(origin ? undefined : upload(make(argument)));
+  });
+  const tensors = await settled(uploads);
+  return { tensors, dispose: () => disposeAll(tensors) };
 }
 
 /** The chunk sizes that give bitwise identical results are known only for float32 matmuls on x64 CPUs. */
@@ -91,17 +115,17 @@ function compile<Argument>(building: Building, build: Build<Argument>, argument:
     device && compileMode !== 'off' ? new Tape(buildGraph(backend.library), compileMode !== 'float32') : null;
   const graph = tape ?? building.graph;
   const ops = graphOps(graph);
-  const feeds: ((argument: Argument) => tf.TensorInfo | Constant)[] = [];
+  const feeds: Fed<Argument>[] = [];
   const inputs: Node[] = [];
-  const addInput = ({ dtype, shape, dataId }: tf.TensorInfo, make: (argument: Argument) => tf.TensorInfo): Node => {
+  const addInput = ({ dtype, shape, dataId }: tf.TensorInfo, fed: Fed<Argument>): Node => {
     const node = graph.placeholder(dtype, shape, backend.formOf(dataId));
-    feeds.push(make);
+    feeds.push(fed);
     inputs.push(node);
     return node;
   };
-  const feed = (make: (argument: Argument) => tf.Tensor): tf.Tensor => {
+  const feed: Feed<Argument> = (make, origin) => {
     const first = backend.whileBuilding(null, () => make(argument));
-    return tensorOf(backend.tensorOf(addInput(first, make)));
+    return tensorOf(backend.tensorOf(addInput(first, { make, origin })));
   };
   /** The data of tensors that are fed in place of constants, which the program keeps alive. */
   const retained: object[] = [];
@@ -111,14 +135,14 @@ function compile<Argument>(building: Building, build: Build<Argument>, argument:
       return ops.op('Fill', [ops.vector(tensor.shape), ops.scalar(1, 'float32')]);
     backend.incRef(tensor.dataId);
     retained.push(tensor.dataId);
-    return addInput(tensor, () => tensor);
+    return addInput(tensor, { make: () => tensor, origin: 'resident' });
   };
   const access: DeviceTrace<Argument> = {
     ops,
     feed(make) {
       const { dtype, shape } = specOf(make(argument));
       const node = graph.placeholder(dtype, shape);
-      feeds.push(make);
+      feeds.push({ make });
       inputs.push(node);
       return node;
     },
@@ -138,7 +162,8 @@ function compile<Argument>(building: Building, build: Build<Argument>, argument:
   tf.dispose(tensors);
   const executable = open(building, tape, { inputs, outputs });
   return {
-    run: (given) => executable.run(feeds.map((make) => make(given))),
+    feeds,
+    run: (given, uploaded) => executable.run(feeds.map(({ make }, index) => uploaded?.tensors[index] ?? make(given))),
     dispose() {
       executable.dispose();
       for (const dataId of retained) backend.disposeData(dataId);

@@ -147,6 +147,8 @@ export interface Library {
   TFE_DeleteOp(operation: Pointer): void;
   /** TFE_TensorHandleResolve on a thread of libuv's pool. Rejects with TensorFlow's error. */
   resolveInBackground(handle: Pointer): Promise<Pointer>;
+  /** TFE_TensorHandleCopyToDevice, in the same way. */
+  uploadInBackground(handle: Pointer, context: Pointer, device: string): Promise<Pointer>;
   /** Copies each source to the start of its target, on threads of libuv's pool unless it is small. */
   copyInBackground(copies: readonly Copy[]): Promise<void>;
   /** Gives access to the library's own memory, without a copy. */
@@ -164,7 +166,7 @@ export interface Library {
 }
 
 type NativeFunction = ReturnType<ReturnType<typeof loadPermanently>['func']>;
-type Background = Pick<Library, 'resolveInBackground' | 'copyInBackground'>;
+type Background = Pick<Library, 'resolveInBackground' | 'uploadInBackground' | 'copyInBackground'>;
 type Functions = Omit<
   Library,
   keyof Background | 'memory' | 'copy' | 'trimHeap' | 'doNothing' | 'status' | 'sessionOptions'
@@ -339,22 +341,21 @@ export function loadLibrary(file: string): Library {
 const backgroundBytesMin = 2 ** 19;
 
 function backgroundCalls(koffi: typeof import('koffi'), functions: Functions, memcpy: NativeFunction): Background {
-  type Async<Call> = { readonly async: Call };
-  type Callback<T> = (error: Error | null, result: T) => void;
-  const resolving = functions.TFE_TensorHandleResolve as unknown as Async<
-    (handle: Pointer, status: Pointer, done: Callback<Pointer>) => void
-  >;
-  return {
-    async resolveInBackground(handle) {
+  const checked =
+    (name: 'TFE_TensorHandleResolve' | 'TFE_TensorHandleCopyToDevice') =>
+    async (...given: readonly (Pointer | string)[]): Promise<Pointer> => {
       const status = functions.TF_NewStatus();
       try {
-        const tensor = await promisify(resolving.async)(handle, status);
+        const result: Pointer = await promisify((functions[name] as NativeFunction).async)(...given, status);
         requireSuccess({ ...functions, status });
-        return tensor;
+        return result;
       } finally {
         functions.TF_DeleteStatus(status);
       }
-    },
+    };
+  return {
+    resolveInBackground: checked('TFE_TensorHandleResolve'),
+    uploadInBackground: checked('TFE_TensorHandleCopyToDevice'),
     async copyInBackground(copies) {
       const isLarge = ([, source]: Copy): boolean => source.byteLength >= backgroundBytesMin;
       await Promise.all(

@@ -2,15 +2,15 @@
 
 import { type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
 import { fusedKernel } from '../../engine/device/device-kernel.ts';
-import { constantOf } from '../../engine/tensorflow/tensor-memory.ts';
+import { type Constant, constantOf } from '../../engine/tensorflow/tensor-memory.ts';
 import { decayOf, stepSize } from '../state/optimizers.ts';
 import type { Applied } from '../state/update-rule.ts';
 import type { Chunks, DeviceMatrix } from './device-matrix.ts';
 import { type Factors, factorNames, measureGraph, type UpdateKind, updateGraph } from './update-graph.ts';
 
 export interface DeviceOptimizer {
-  /** Uploads a step's factors. */
-  tableOf(step: StepFactors): DeviceTensor;
+  /** The table of a step's factors, which the other methods take once it is uploaded. */
+  factorsOf(step: StepFactors): Constant;
   /** Returns the totals of a gradient. `state` starts with the value. */
   measure(table: DeviceTensor, gradient: Chunks, state: readonly Chunks[]): DeviceTensor;
   /** Replaces the chunks of `state`, and returns the totals with the result of its check. */
@@ -45,7 +45,7 @@ export function deviceOptimizer(matrix: DeviceMatrix, kind: UpdateKind): DeviceO
       ? layout.chunks.map(() => device.upload(constantOf([0], 'float32')))
       : matrix.upload(layout.entries.map(({ name }) => rule.pretrained.get(name)?.data));
   return {
-    tableOf({ learningRate, weight, updates, exponents }) {
+    factorsOf({ learningRate, weight, updates, exponents }) {
       const rows = updates.flatMap((update, index) => {
         const isKernel = rule.roles[index] === 'kernel';
         const rate = learningRate * (rule.rateFactors[index] as number);
@@ -58,7 +58,7 @@ export function deviceOptimizer(matrix: DeviceMatrix, kind: UpdateKind): DeviceO
         };
         return factorNames.map((name) => factors[name]);
       });
-      return device.upload(constantOf(rows, 'float32', [updates.length, factorNames.length]));
+      return constantOf(rows, 'float32', [updates.length, factorNames.length]);
     },
     measure: (table, gradient, [value = []]) =>
       matrix.pass({ kernel: measuring, constants: [table], read: [matrix.entries, gradient, anchors, value] }),

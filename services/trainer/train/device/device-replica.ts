@@ -115,7 +115,9 @@ export function deviceReplica(
       const learningRate = round.learningRates[step - round.first] as number;
       const updates = state.tensors.map((tensor) => tensor.updates + 1 + step - round.first);
       // An upload waits for the device, so it comes before the backward pass.
-      const table = tableOf(`${step} ${weight}`, () => optimizer.tableOf({ learningRate, weight, updates }));
+      const table = tableOf(`${step} ${weight}`, () =>
+        device.upload(optimizer.factorsOf({ learningRate, weight, updates })),
+      );
       const computed = options.program.gradientsOnDevice(batch);
       const gradient = matrix.chunksOf(computed.gradient);
       pending = { step, computed, gradient, table, totals: optimizer.measure(table, gradient, local) };

@@ -45,3 +45,54 @@ export function deviceTransfer(
     },
   };
 }
+
+export interface BackgroundTransfer extends Omit<DeviceTransfer, 'dispose'> {
+  /** Downloads this member's sum. It must have ended before the all-reduce begins. */
+  download(): Promise<void>;
+  /** Uploads the all-reduced sums, except for the pieces that have arrived early. sums() then returns them. */
+  upload(result: Pick<StepResult, 'sums' | 'isLocal'>): Promise<undefined>;
+  /** Waits for the copies, and frees their memory. */
+  close(): Promise<void>;
+}
+
+/** Like deviceTransfer() for a sum with a fixed scale, with copies that do not hold up the GPU's queue. */
+export function backgroundTransfer(matrix: DeviceMatrix, integers: () => Chunks): BackgroundTransfer {
+  const { device, layout } = matrix;
+  const uploads = new Map<number, Promise<DeviceTensor>>();
+  let [outgoing, incoming]: [DeviceTensor[], DeviceTensor[]] = [[], []];
+  let downloading: Promise<void> | undefined;
+  let isClosed = false;
+  const read = (piece: number, sums: Int32Array): void => {
+    if (isClosed || uploads.has(piece)) return;
+    const uploading = matrix.uploadPieceInBackground(piece, entriesOf(layout, sums));
+    // upload() reports a failure.
+    uploading.catch(() => undefined);
+    uploads.set(piece, uploading);
+  };
+  return {
+    pieceEnds: pieceEnds(layout),
+    download() {
+      const chunks = integers();
+      outgoing = matrix.piecesOf(chunks);
+      disposeAll(chunks);
+      downloading = device.prefetch(...outgoing);
+      return downloading;
+    },
+    write(piece, _exponents, parts) {
+      if (!isClosed) matrix.downloadPiece(piece, outgoing[piece] as DeviceTensor, entriesOf(layout, parts));
+      return !isClosed;
+    },
+    read,
+    async upload({ sums, isLocal }) {
+      if (isLocal) return;
+      for (const piece of layout.pieces.keys()) read(piece, sums);
+      incoming = await Promise.all(layout.pieces.map((_, piece) => uploads.get(piece) as Promise<DeviceTensor>));
+    },
+    sums: ({ isLocal }) => (isLocal ? integers() : matrix.upload([], new Map(incoming.entries()))),
+    async close() {
+      isClosed = true;
+      await downloading?.catch(() => undefined);
+      disposeAll([...outgoing, ...(await Promise.all([...uploads.values()].map((one) => one.catch(() => null))))]);
+    },
+  };
+}

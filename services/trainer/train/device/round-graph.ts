@@ -49,7 +49,11 @@ export function changeGraph(ops: GraphOps, { format, slots }: RoundKind, inputs:
     words = add(mul(words, 2 ** 16), rounded(ops.cast(change, 'float32'), format.momentUnit, 1));
   }
   const sum = add(words, ops.bitcast(states[0] as Node, 'int32'));
-  const checked = withNonFiniteMark(ops, totals, { table, entries, isFinite: finiteRows(ops, local) });
+  const checked = withNonFiniteMark(ops, totals, {
+    tensors: table.shape[0] as number,
+    entries,
+    isFinite: finiteRows(ops, local),
+  });
   return [checked, ops.bitcast(sum, 'float32')];
 }
 

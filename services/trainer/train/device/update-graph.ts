@@ -27,10 +27,25 @@ export interface UpdateKind {
 export function measureGraph(ops: GraphOps, kind: UpdateKind, inputs: Node[]): Node[] {
   const [totals, table, entries] = inputs as Inputs;
   const { gradient, penalties } = gradientOf(ops, kind, inputs as Inputs);
+  return [withSquares(ops, totals, { tensors: table.shape[0] as number, entries, gradient, penalties })];
+}
+
+interface Rows {
+  /** The number of tensors in the layout. */
+  readonly tensors: number;
+  readonly entries: Node;
+}
+
+/** Adds a chunk's squared gradient and its rows' penalties to the totals, and marks NaN and infinity. */
+export function withSquares(
+  ops: GraphOps,
+  totals: Node,
+  { gradient, penalties, ...rows }: Rows & { readonly gradient: Node; readonly penalties: Node | null },
+): Node {
   const squares = ops.sum(ops.mul(gradient, gradient), [1]);
-  const total = (rows: Node | null): Node => (rows ? ops.sum(ops.cast(rows, 'float64')) : ops.scalar(0, 'float64'));
+  const total = (parts: Node | null): Node => (parts ? ops.sum(ops.cast(parts, 'float64')) : ops.scalar(0, 'float64'));
   const sums = ops.add(totals, ops.stack([total(squares), total(penalties), total(null)]));
-  return [withNonFiniteMark(ops, sums, { table, entries, isFinite: ops.op('IsFinite', [squares]) })];
+  return withNonFiniteMark(ops, sums, { ...rows, isFinite: ops.op('IsFinite', [squares]) });
 }
 
 /** Takes the totals of all chunks' gradients. Returns the new totals, then the new value, slots and average. */
@@ -45,7 +60,11 @@ export function updateGraph(ops: GraphOps, kind: UpdateKind, inputs: Node[]): No
   const value = sub(w, add(step, mul(factors.decay, w)));
   // A replica's state is checked when its shard ends.
   if (kind.isLocal) return [totals, value, ...slots];
-  const checked = withNonFiniteMark(ops, totals, { table, entries, isFinite: finiteRows(ops, [value, ...slots]) });
+  const checked = withNonFiniteMark(ops, totals, {
+    tensors: table.shape[0] as number,
+    entries,
+    isFinite: finiteRows(ops, [value, ...slots]),
+  });
   if (emaDecay === null) return [checked, value, ...slots];
   const average = state[slotNames(optimizer).length];
   return [checked, value, ...slots, average ? add(average, mul(sub(value, average), 1 - emaDecay)) : value];
@@ -67,14 +86,14 @@ export function finiteRows(ops: GraphOps, matrices: readonly Node[]): Node {
 }
 
 /** Raises the third total to the number of tensors from the first one with NaN or infinity on. It stays 0 without any. */
-export function withNonFiniteMark(ops: GraphOps, totals: Node, rows: { table: Node; entries: Node; isFinite: Node }) {
-  const remaining = ops.sub(ops.scalar(rows.table.shape[0] as number, 'float32'), ops.cast(rows.entries, 'float32'));
+export function withNonFiniteMark(ops: GraphOps, totals: Node, rows: Rows & { readonly isFinite: Node }) {
+  const remaining = ops.sub(ops.scalar(rows.tensors, 'float32'), ops.cast(rows.entries, 'float32'));
   const mark = ops.max(ops.select(rows.isFinite, ops.scalar(0, 'float32'), remaining));
   const [squares, penalties, before] = ops.split(totals, 0) as [Node, Node, Node];
   return ops.concat([squares, penalties, ops.maximum(before, ops.cast(mark, 'float64'))]);
 }
 
-function clipFactor(ops: GraphOps, totals: Node, clipNorm: number): Node {
+export function clipFactor(ops: GraphOps, totals: Node, clipNorm: number): Node {
   const norm = ops.op('Sqrt', [ops.slice(totals, 0, 1)]);
   return ops.cast(ops.div(ops.scalar(clipNorm, 'float64'), ops.maximum(norm, clipNorm)), 'float32');
 }

@@ -7,9 +7,9 @@ import type { ShardContribution } from '../../collective/collective.ts';
 import type { ShardWork } from '../../engine/engine.ts';
 import { invalidStatistics } from '../state/batch-statistics.ts';
 import type { RoundOutcome } from '../step/epoch-work.ts';
+import { microBatches } from '../step/micro-batches.ts';
 import { isSkipped, nonFiniteParts } from '../step/non-finite.ts';
-import type { RoundObserver } from '../step/observe-step.ts';
-import { samplesAfter } from '../step/reading-order.ts';
+import { type LocalStepObserver, localStepObserver } from '../step/observe-step.ts';
 import type { RunningEpoch } from '../step/running-epoch.ts';
 import type { Replica } from './replica.ts';
 import { readTotals, ShardTotals } from './round-totals.ts';
@@ -19,10 +19,10 @@ interface RunningRound {
   readonly round: Round;
   readonly replica: Replica;
   readonly batches: ReturnType<typeof roundBatches>;
-  readonly observer: RoundObserver;
+  readonly observe: LocalStepObserver;
 }
 
-export async function trainRound(epoch: RunningEpoch, round: Round, observer: RoundObserver): Promise<RoundOutcome> {
+export async function trainRound(epoch: RunningEpoch, round: Round): Promise<RoundOutcome> {
   const steps = round.last - round.first + 1;
   const learningRates = Array.from({ length: steps }, (_, i) => epoch.learningRateAt(round.first + i));
   const replica = epoch.runtime.beginRound({
@@ -30,11 +30,18 @@ export async function trainRound(epoch: RunningEpoch, round: Round, observer: Ro
     learningRates,
     maySkip: epoch.runtime.onNonFinite !== 'fail',
   });
-  const running = { epoch, round, replica, batches: roundBatches(epoch, round, replica), observer };
+  const running = {
+    epoch,
+    round,
+    replica,
+    batches: roundBatches(epoch, round, replica),
+    observe: localStepObserver(epoch, round),
+  };
   try {
     const shards: ShardContribution[] = [];
     for (const shard of epoch.shards) shards.push(await trainShard(running, shard));
     const hasChange = shards.some(({ weight }) => weight > 0);
+    epoch.enter('exchange');
     const reduced = await epoch.allReduce(round, { shards, ...(hasChange && { summed: replica.sum() }) });
     epoch.enter('apply');
     const { statistics, ...totals } = readTotals(reduced.statistics, steps);
@@ -48,7 +55,7 @@ export async function trainRound(epoch: RunningEpoch, round: Round, observer: Ro
 }
 
 /** Takes one shard's steps: batch, backward pass, update. The next batch is built while a GPU computes. */
-async function trainShard({ epoch, round, replica, batches, observer }: RunningRound, shard: number) {
+async function trainShard({ epoch, round, replica, batches, observe }: RunningRound, shard: number) {
   const totals = new ShardTotals(round);
   replica.beginShard();
   for (let step = round.first; step <= round.last; step++) {
@@ -65,7 +72,7 @@ async function trainShard({ epoch, round, replica, batches, observer }: RunningR
     const parts = nonFiniteParts(epoch.runtime, { ...measured, statistics: new BigInt64Array(0) });
     if (isSkipped(epoch, step, parts)) totals.skip(step);
     else totals.add(step, { ...measured, count, ...replica.update() });
-    observer.stepped({ shard, step }, totals);
+    observe({ shard, step }, totals);
   }
   const { length } = epoch.runtime.statistics.moved;
   return totals.contribution(shard, totals.count > 0 ? replica.endShard(shard) : new BigInt64Array(length));
@@ -73,7 +80,7 @@ async function trainShard({ epoch, round, replica, batches, observer }: RunningR
 
 /** Hands out the round's micro-batches in order. prefetch() builds the next one, which may be of the next shard. */
 function roundBatches(epoch: RunningEpoch, round: Round, replica: Replica) {
-  const batches = buildBatches(epoch, round);
+  const batches = microBatches(epoch, { firstStep: round.first, lastStep: round.last });
   let next: ShardWork | undefined;
   return {
     take: async () => next ?? ((await batches.next()).value as ShardWork),
@@ -82,21 +89,6 @@ function roundBatches(epoch: RunningEpoch, round: Round, replica: Replica) {
       next = value && replica.prefetch(value);
     },
   };
-}
-
-async function* buildBatches(epoch: RunningEpoch, round: Round): AsyncGenerator<ShardWork, undefined> {
-  for (const shard of epoch.shards) {
-    const batches = epoch.batchesOf([shard]);
-    for (let step = round.first; step <= round.last; step++) {
-      epoch.enter('features');
-      // A round can take minutes, in which signals and the coordinator's messages must still arrive.
-      await epoch.turn();
-      epoch.link.check(epoch.revision);
-      await batches.prepare(step, samplesAfter(epoch, { step, shard }));
-      epoch.enter('compute');
-      yield batches.make(step, shard);
-    }
-  }
 }
 
 function requireValidStatistics({ epoch, round }: RunningRound, statistics: BigInt64Array): void {

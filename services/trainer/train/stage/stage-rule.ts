@@ -35,6 +35,7 @@ export function updateRuleOf(
     pretrained: new Map([...source].filter(([name]) => name.startsWith('backbone/'))),
     clipNorm: job.train.gradientClip?.norm ?? stage.clipNorm ?? null,
     normalizesRounds: stage.normalizesRounds,
+    overlapsSteps: stage.overlapsSteps,
     emaDecay: stage.emaDecay,
     stage: { index, name: stage.name },
   };

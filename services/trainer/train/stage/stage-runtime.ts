@@ -18,6 +18,7 @@ import { fitText, type StoreFit } from '../../cache/store-fit.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { EngineModel, StageProgram } from '../../engine/engine.ts';
 import { deviceStep } from '../device/device-step.ts';
+import { observingUpdates } from '../overlap/overlap.ts';
 import { sameBytes } from '../probe/determinism.ts';
 import { updateRunningStatistics } from '../state/batch-statistics.ts';
 import { flipBit } from '../state/flipped-bit.ts';
@@ -134,9 +135,10 @@ export function createStages(options: StagesOptions): Stages {
   };
 
   const isEnteredAt = (trainState: TrainState, index: number): boolean => {
-    const { select, optimizer } = stageAt(stages, index);
+    const { select, optimizer, overlapsSteps } = stageAt(stages, index);
     return isEntered(trainState, selectTrainable((chosen ?? options).context.graph, select).tensors, {
       optimizer,
+      overlapsSteps,
       stage: index,
     });
   };
@@ -334,12 +336,12 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
     grids: { input: inputGrids(context.graph), boundary: boundaryGrids(context.graph, program.partition.boundary) },
     stepsPerEpoch: steps,
     stageSteps: stageStepsMax(stage, steps),
-    // A round's words have their own format, which int16 does not change.
-    bits: hasLocalSteps ? 32 : sumBitsOf(context),
+    // Rounds and overlapped steps have a fixed scale, for which int16 is too coarse.
+    bits: hasLocalSteps || stage.overlapsSteps ? 32 : sumBitsOf(context),
     onNonFinite: context.job.train.onNonFinite,
     hasAccuracy: objectiveOf(context.job.task).learning.isCorrect !== undefined,
     gradientBuffers(shards) {
-      if (model.device) return 0;
+      if (model.device || stage.overlapsSteps) return 0;
       return hasLocalSteps ? 1 : shards;
     },
     backward: step.backward,
@@ -357,6 +359,7 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
       changed();
       return step.beginRound(round);
     },
+    beginOverlap: () => observingUpdates(step.beginOverlap(), changed),
   };
 }
 
@@ -396,7 +399,7 @@ export function previousTaskOf({ previousTask }: StageRuntime): PreviousTaskProg
 /** Adds the stage's tensors and running statistics to `state`, and compiles its program. */
 export function openProgram({ context, model }: JobModel, stage: ResolvedStage, state: TrainState, reset: boolean) {
   const { tensors } = selectTrainable(context.graph, stage.select);
-  enterStage(state, tensors, { optimizer: stage.optimizer, reset, source: context.source });
+  enterStage(state, tensors, { ...stage, reset, source: context.source });
   const statistics = stageStatistics(context.graph, stage);
   holdStatistics(state, statisticsNames(statistics.moved), context.source);
   const trainable = tensors.map(({ name }) => name);

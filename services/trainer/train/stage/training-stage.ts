@@ -11,8 +11,12 @@ import type { WeightsSnapshot } from '../../engine/engine.ts';
 import type { StateSnapshot, TrainState } from '../state/train-state.ts';
 import type { TrainingStep } from '../step/training-step.ts';
 
-export interface TrainingStage extends Pick<TrainingStep, 'backward' | 'collect' | 'apply' | 'beginRound'> {
-  readonly stage: Pick<ResolvedStage, 'name' | 'learningRate' | 'warmupSteps' | 'curve' | 'localSteps'>;
+export interface TrainingStage
+  extends Pick<TrainingStep, 'backward' | 'collect' | 'apply' | 'beginRound' | 'beginOverlap'> {
+  readonly stage: Pick<
+    ResolvedStage,
+    'name' | 'learningRate' | 'warmupSteps' | 'curve' | 'localSteps' | 'overlapsSteps'
+  >;
   /** The trainable tensors. */
   readonly layout: TensorLayout;
   readonly statistics: Pick<StageStatistics, 'moved'>;

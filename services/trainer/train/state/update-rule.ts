@@ -27,6 +27,8 @@ export interface UpdateRule {
   readonly squareFactor?: number;
   /** Whether a round of local steps adds the shards' mean gradient to the second moment. */
   readonly normalizesRounds?: boolean | undefined;
+  /** Whether the state has the forecasts of overlapped steps. */
+  readonly overlapsSteps?: boolean | undefined;
   /** Decay of the moving average of the weights; null = none. */
   readonly emaDecay: number | null;
   /** The stage that is named when a value becomes NaN or infinite. */

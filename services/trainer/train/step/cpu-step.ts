@@ -4,6 +4,7 @@
 import { statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
+import { cpuOverlap } from '../overlap/cpu-overlap.ts';
 import { cpuReplica, type ReplicaMemory } from '../rounds/cpu-replica.ts';
 import {
   pooledMoments,
@@ -14,7 +15,7 @@ import {
 import { snapshotOf, stateDigest, valuesOf } from '../state/train-state.ts';
 import { applyUpdate } from '../state/update-rule.ts';
 import { averagesOf } from '../state/weight-averages.ts';
-import type { StepOptions, TrainingStep } from './training-step.ts';
+import { emptyShard, type StepOptions, type TrainingStep } from './training-step.ts';
 
 export function cpuStep(options: StepOptions): TrainingStep<ShardContribution> {
   const { model, program, state, rule, statistics } = options;
@@ -48,6 +49,7 @@ export function cpuStep(options: StepOptions): TrainingStep<ShardContribution> {
       memory ??= { local: new Map(), words: new Int32Array(layout.length) };
       return cpuReplica(options, round, memory);
     },
+    beginOverlap: () => cpuOverlap(options),
     digest: () => stateDigest(state),
     snapshot: () => snapshotOf(state),
     useAverages: () => model.writeWeights(averagesOf(state)),
@@ -55,17 +57,5 @@ export function cpuStep(options: StepOptions): TrainingStep<ShardContribution> {
     release() {
       memory = null;
     },
-  };
-}
-
-/** A shard without readable samples contributes zeros, with as many statistics as the other shards. */
-export function emptyShard(shard: number, statistics: number): ShardContribution {
-  return {
-    shard,
-    gradient: null,
-    count: 0,
-    weight: 0,
-    loss: 0,
-    statistics: packMetrics(null, new BigInt64Array(statistics)),
   };
 }

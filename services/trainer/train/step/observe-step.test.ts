@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Observation } from '../../comms/messages.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import type { RoundOutcome } from './epoch-work.ts';
-import { roundObserver } from './observe-step.ts';
+import { isFirstRound, localStepObserver, observeRound } from './observe-step.ts';
 import type { RunningEpoch } from './running-epoch.ts';
 
 const reduced = { count: 8, loss: 4, bytes: { sent: 30, received: 12 }, acknowledgedSyncPoint: 0 };
@@ -24,7 +24,10 @@ function aTrainer(hasAccuracy = true) {
       now: () => clock.milliseconds,
       learningRateAt: () => 0.01,
     }) as unknown as RunningEpoch;
-  const begin = (first: number, last: number) => roundObserver(workOf(), { first, last });
+  const begin = (first: number, last: number) => ({
+    round: { first, last, isFirst: isFirstRound(workOf()) },
+    stepped: localStepObserver(workOf(), { first, last }),
+  });
   const steps = (
     step: number,
     given: Partial<RoundOutcome> = {},
@@ -41,8 +44,13 @@ function aTrainer(hasAccuracy = true) {
       stepsNonFinite: 0,
       samples: 4,
     };
-    const observer = begun ?? roundObserver(workOf(position), given.round ?? outcome.round);
-    observer.finished({ ...outcome, ...given }, { data: 0.5, features: 0.25, compute: 1, exchange, apply: 0.25 });
+    const round = { ...(given.round ?? outcome.round), isFirst: isFirstRound(workOf(position)), ...begun?.round };
+    observeRound(
+      workOf(position),
+      round,
+      { ...outcome, ...given },
+      { data: 0.5, features: 0.25, compute: 1, exchange, apply: 0.25 },
+    );
   };
   return { board, observed, steps, begin, clock };
 }

@@ -13,11 +13,8 @@ type Observed = Pick<
   'link' | 'directive' | 'generation' | 'runtime' | 'shards' | 'log' | 'now' | 'learningRateAt'
 >;
 
-export interface RoundObserver {
-  /** Keeps the progress moving during a round of local steps. `sums` are those of the shard in this round. */
-  stepped(at: BatchPosition, sums: LocalSums): void;
-  finished(outcome: RoundOutcome, seconds: Seconds): void;
-}
+/** Keeps the progress moving during a round of local steps. `sums` are those of the shard in this round. */
+export type LocalStepObserver = (at: BatchPosition, sums: LocalSums) => void;
 
 interface LocalSums {
   readonly count: number;
@@ -28,22 +25,20 @@ interface LocalSums {
 }
 
 interface ObservedRound extends Round {
-  /** The first round of a generation or stage includes compilation, so its times are left out of the averages. */
   readonly isFirst: boolean;
-  readonly started: number;
 }
 
-export function roundObserver(work: Observed, round: Round): RoundObserver {
-  const { link, directive, generation } = work;
-  const isFirst = link.board.get('generation') !== generation.number || link.board.get('stage') !== directive.stage;
-  const observed = { ...round, isFirst, started: work.now() };
-  return {
-    stepped: (at, sums) => observeLocalStep(work, observed, at, sums),
-    finished: (outcome, seconds) => observeRound(work, observed, outcome, seconds),
-  };
+/** The first round of a generation or stage includes compilation, so its times are left out of the averages. */
+export function isFirstRound({ link, directive, generation }: Observed): boolean {
+  return link.board.get('generation') !== generation.number || link.board.get('stage') !== directive.stage;
 }
 
-function observeRound(work: Observed, round: ObservedRound, outcome: RoundOutcome, roundSeconds: Seconds): void {
+export function localStepObserver(work: Observed, round: Round): LocalStepObserver {
+  const observed = { ...round, isFirst: isFirstRound(work), started: work.now() };
+  return (at, sums) => observeLocalStep(work, observed, at, sums);
+}
+
+export function observeRound(work: Observed, round: ObservedRound, outcome: RoundOutcome, roundSeconds: Seconds): void {
   const { link, runtime } = work;
   const { reduced, metrics, applied, learningRate, samples, stepsNonFinite } = outcome;
   const steps = round.last - round.first + 1;
@@ -66,7 +61,12 @@ function observeRound(work: Observed, round: ObservedRound, outcome: RoundOutcom
 }
 
 /** The position follows this member's own shards. The round's last step awaits the all-reduce. */
-function observeLocalStep(work: Observed, round: ObservedRound, { shard, step }: BatchPosition, sums: LocalSums): void {
+function observeLocalStep(
+  work: Observed,
+  round: ObservedRound & { readonly started: number },
+  { shard, step }: BatchPosition,
+  sums: LocalSums,
+): void {
   const { link, shards, runtime, generation } = work;
   const { first, last, isFirst } = round;
   const steps = (shards.indexOf(shard) * (last - first + 1) + step - first + 1) / shards.length;

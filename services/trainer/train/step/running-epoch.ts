@@ -43,7 +43,6 @@ export async function startEpoch(work: EpochWork): Promise<RunningEpoch> {
       (directive.restarts?.rateFactor ?? 1) *
       learningRateAt({ ...runtime, stepInStage: step - directive.stageFirstStep }),
     allReduce(round, local) {
-      enter('exchange');
       const step = exchangeNumber(work, round);
       return link.interruptible(
         collective.exchange({ step, acknowledgedSyncPoint: checkpoints.newestSyncPoint(), ...local }),

@@ -2,8 +2,10 @@
 // device step keeps weights, optimizer state and gradients on a GPU. test/parity/training-step.slow.test.ts is the
 // contract of both.
 
-import type { StepContribution, StepResult } from '../../collective/collective.ts';
+import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
+import type { ShardContribution, StepContribution, StepResult } from '../../collective/collective.ts';
 import type { EngineModel, ShardWork, StageProgram } from '../../engine/engine.ts';
+import type { Overlap } from '../overlap/overlap.ts';
 import type { Replica, ScheduledRound } from '../rounds/replica.ts';
 import type { StatisticsRule } from '../state/batch-statistics.ts';
 import type { StateSnapshot, TrainState } from '../state/train-state.ts';
@@ -18,6 +20,8 @@ export interface TrainingStep<Shard extends ComputedShard = ComputedShard> {
   apply(result: StepResult, learningRate: number): Applied;
   /** Starts a round of local steps, which takes the place of the three methods above. */
   beginRound(round: ScheduledRound): Replica;
+  /** Starts a run of overlapped steps, which takes their place too. */
+  beginOverlap(): Overlap;
   /** A digest of the state that does not depend on how the member came by it. A device downloads no values for it. */
   digest(): string;
   snapshot(): StateSnapshot;
@@ -38,11 +42,26 @@ export interface ComputedShard {
 
 export interface StepOptions {
   readonly model: Pick<EngineModel, 'writeWeights' | 'adoptWeights'>;
-  readonly program: Pick<StageProgram, 'layout' | 'gradients' | 'gradientsOnDevice' | 'featuresOnDevice'>;
+  readonly program: Pick<
+    StageProgram,
+    'layout' | 'gradients' | 'gradientsOnDevice' | 'featuresOnDevice' | 'uploadBatch'
+  >;
   readonly state: TrainState;
   readonly rule: UpdateRule;
   /** The job's number of shards. */
   readonly shards: number;
   /** The running statistics that every step updates. */
   readonly statistics: Omit<StatisticsRule, 'reference'>;
+}
+
+/** A shard without readable samples contributes zeros, with as many statistics as the other shards. */
+export function emptyShard(shard: number, statistics: number): ShardContribution {
+  return {
+    shard,
+    gradient: null,
+    count: 0,
+    weight: 0,
+    loss: 0,
+    statistics: packMetrics(null, new BigInt64Array(statistics)),
+  };
 }

@@ -19,11 +19,11 @@ import type { MicroBatch, ShardWork, StageProgram } from '../../../engine/engine
 import type { StepDone } from '../../checkpoints/checkpoints.ts';
 import type { JobContext } from '../../stage/job-context.ts';
 import type { StageRuntime } from '../../stage/stage-runtime.ts';
-import { emptyShard } from '../cpu-step.ts';
 import { trainEpoch } from '../epoch.ts';
 import { epochData } from '../epoch-data.ts';
 import type { EpochWork } from '../epoch-work.ts';
 import { createStepGradients, type StepGradients } from '../step-gradients.ts';
+import { emptyShard } from '../training-step.ts';
 
 export const microBatch = 4;
 export const shards = [

@@ -1,0 +1,49 @@
+// The LoRA stage of a large video job hides each all-reduce behind the next step (ADR 52). Its step has the clips of a
+// round of local steps, but each micro-batch in a shard of its own, so that the work divides among more GPUs.
+
+import type { StageFacts } from '../job-facts.ts';
+import { baseShards, defaultShards } from '../schema/data.ts';
+import type { JobSpec } from '../schema/job.ts';
+import type { Batch, BatchFacts } from './batch-rules.ts';
+import { hasClips } from './input-rules.ts';
+import { hasLoraPreset } from './lora-preset.ts';
+import { isInVersion, type Rule } from './rule.ts';
+
+const shardFactor = 4;
+/** With larger micro-batches, that many shards would leave the stage too few steps. */
+const microBatch = 2;
+const fullRateBatchMax = 128;
+
+export const videoShards: Rule<Batch, BatchFacts> = {
+  name: 'video-shards',
+  since: 7,
+  when: `\`more-shards\` applies to a video job with \`lp-lora\` and micro-batches of ${microBatch} clips`,
+  sets: `${shardFactor} times as many shards, and overlapped steps instead of local steps, at a rate that falls with the square root of the batch size from ${fullRateBatchMax} on. From ${2 * defaultShards} shards on, \`data.shards\` has that effect too`,
+  why: 'GPUs then do not wait for the all-reduce, and more numbers of them divide the work evenly.',
+  yieldsTo: [{ field: 'train.localSteps' }],
+  apply: (batch, facts) =>
+    batch.shards > baseShards(facts.spec.data) && overlapsSteps({ ...facts, ...batch })
+      ? { ...batch, shards: shardFactor * batch.shards }
+      : batch,
+};
+
+/** The delay of a gradient limits the rate, and the more so the less noise the gradient has. */
+export function overlappedRateFactor(batchSize: number): number {
+  return Math.min(1, Math.sqrt(fullRateBatchMax / batchSize));
+}
+
+interface OverlapFacts extends Pick<StageFacts, 'microBatchMax'> {
+  readonly spec: JobSpec;
+  readonly shards: number;
+}
+
+export function overlapsSteps({ spec, shards, microBatchMax = microBatch }: OverlapFacts): boolean {
+  const isVideoLora = hasClips(spec) && hasLoraPreset(spec) && isInVersion(videoShards, spec);
+  const isOpen = spec.train.localSteps === undefined && (spec.train.microBatch ?? microBatchMax) <= microBatch;
+  return isVideoLora && isOpen && shards >= 2 * defaultShards;
+}
+
+/** The shards that determine a head's batch size, which `video-shards` leaves as it is. */
+export function headShards(facts: OverlapFacts): number {
+  return overlapsSteps(facts) && facts.spec.data.shards === undefined ? facts.shards / shardFactor : facts.shards;
+}

@@ -1,0 +1,78 @@
+// The arithmetic of overlapped steps (docs/adr/0052-overlapped-steps.md). A step is computed while the previous one is
+// still being all-reduced, at a forecast of the weights. The forecasts are part of the state, so results do not depend on
+// whether the two really overlapped.
+
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { nonFiniteBits } from '@thaw/common/wire/frames/announcement.ts';
+import type { ShardContribution, StepResult, SummedGradients } from '../../collective/collective.ts';
+import { scaleExponent } from '../../collective/core/scale.ts';
+import type { ShardWork } from '../../engine/engine.ts';
+import type { Applied } from '../state/update-rule.ts';
+import type { StepOptions } from '../step/training-step.ts';
+
+export interface Overlap {
+  /** Moves a micro-batch to the GPU in the background. Its features may be overwritten as soon as this returns. */
+  upload(work: ShardWork): Promise<UploadedShard>;
+  /** Gives the model the step's forecast. All steps before the previous one must have been applied or skipped. */
+  begin(step: number): OverlappedStep;
+  /** Gives the model the weights of the state again. No background work may be running. */
+  dispose(): void;
+}
+
+export interface UploadedShard extends Pick<ShardWork, 'shard' | 'count'> {
+  dispose(): void;
+}
+
+export interface OverlappedStep {
+  /** Starts the backward pass of a shard, which it disposes, and adds the gradient to this member's sum. */
+  add(shard: UploadedShard): void;
+  /** Resolves with this member's input to the all-reduce. The sum of a single member stays on its GPU. */
+  collect(isAlone: boolean): Promise<{ readonly shards: ShardContribution[]; readonly summed: SummedGradients }>;
+  /**
+   * Updates the state, and writes the forecast of the step after the next. It calls `queued` as soon as that step may
+   * begin. The model's weights stay as they are. Throws NonFinite.
+   */
+  apply(reduced: StepResult, learningRate: number, queued: () => void): Promise<Applied>;
+  /** Waits for the step's background work, and frees its memory. */
+  close(): Promise<void>;
+}
+
+/** Calls `changed` at every update of the state, for the owner of a counter of changes. */
+export function observingUpdates(overlap: Overlap, changed: () => void): Overlap {
+  return {
+    ...overlap,
+    begin(number) {
+      const step = overlap.begin(number);
+      return { ...step, apply: (...given) => step.apply(...given).finally(changed) };
+    },
+  };
+}
+
+/**
+ * A forecast extends the latest update by this many steps. Without it, the delay would make momentum unstable at a third
+ * of the learning rate.
+ */
+export const forecastSteps = 1.5;
+
+/** A higher clipping norm would make the integers too coarse. */
+const clipNormMax = 16;
+
+/**
+ * A shard's gradient is clipped to `normMax`, which bounds all of its elements. The scale is therefore known before the
+ * step, and a member adds up its shards in constant memory. A micro-batch's gradient is mostly noise, so it is about
+ * √shards times as large as that of the global batch.
+ */
+export function shardScale({ rule, shards, statistics, program }: StepOptions) {
+  invariant(statistics.layout.length === 0, 'overlapped steps do not update running statistics');
+  const microBatch = statistics.samplesMax / shards;
+  const normMax = Math.fround(Math.min(clipNormMax, rule.clipNorm ?? clipNormMax) * Math.sqrt(shards) * microBatch);
+  const [bits = 0] = new Uint32Array(Float32Array.of(normMax).buffer);
+  return {
+    normMax,
+    /** The integer that stands for a gradient of 1. */
+    unit: 2 ** scaleExponent(bits, shards),
+    /** The announcement from which all members derive that scale. */
+    maxima: (nonFinite: readonly number[]): Uint32Array =>
+      Uint32Array.from(program.layout.entries, (_, tensor) => (nonFinite.includes(tensor) ? nonFiniteBits : bits)),
+  };
+}
