@@ -2,7 +2,6 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
-import { adaptersFor } from '@thaw/graph/adapters/adapted-layers.ts';
 import { initialAdapterWeights, withAdapters, withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { withDropout } from '@thaw/graph/dropout.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
@@ -10,7 +9,7 @@ import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { headInput, initialHeadWeights, replaceHead } from '@thaw/graph/head.ts';
 import { type HeadCandidate, withBlocksUpTo } from '@thaw/graph/head-search/candidates.ts';
 import { pooledWidth, storedShapeOf } from '@thaw/graph/head-search/clip-pooling.ts';
-import { adaptsLastBlocks, type ResolvedJob } from './resolved-job.ts';
+import type { ResolvedJob } from './resolved-job.ts';
 
 interface JobModel {
   readonly job: ResolvedJob;
@@ -33,11 +32,9 @@ export function chosenModel({ job, graph }: JobModel, { cut, pooling }: HeadCand
   invariant(shortened !== null, `${cut} is the output of a block`);
   const headed = replaceHead(shortened, { cut: headInput(shortened), head, inputShape: inputShapeOf(graph) });
   const base = withDropout(headed, job.model.dropout ?? {});
-  // Adapters in the last blocks move down with the cut.
-  const adapters = adaptsLastBlocks(job) ? adaptersFor(base, job.model.adapters) : graph.adapters;
   return {
     job: { ...job, model: { ...job.model, cut, head } },
-    graph: adapters ? withAdapters(base, adapters) : base,
+    graph: graph.adapters ? withAdapters(base, graph.adapters) : base,
   };
 }
 

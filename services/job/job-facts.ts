@@ -29,8 +29,6 @@ export interface JobFacts extends Pick<RuleContext, 'trace'> {
   readonly samples: ResolvedSamples;
   /** Default globs for the layers that get adapters. */
   readonly adaptedLayers: readonly string[];
-  /** Set if only this many of a transformer's last blocks get adapters. */
-  readonly adaptedBlocks?: number | undefined;
   /** The dropout rates in the model's own config; absent if Thaw knows of none. */
   readonly dropout?: DropoutRates | undefined;
   /** Number of backbone blocks with trainable weights, for presets. */

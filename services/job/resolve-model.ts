@@ -72,10 +72,10 @@ function resolveDropout(parsed: ParsedJob, { dropout: modelRates }: JobFacts): P
 
 function resolveAdapters(
   { source, rank = 8, alpha, layers }: NonNullable<JobSpec['model']['adapters']>,
-  { adaptedLayers, adaptedBlocks: lastBlocks }: JobFacts,
+  { adaptedLayers }: JobFacts,
 ): NonNullable<ResolvedModel['adapters']> {
   if (source !== undefined) return { source };
-  return { rank, alpha: alpha ?? 2 * rank, layers: layers ?? adaptedLayers, ...(lastBlocks && { lastBlocks }) };
+  return { rank, alpha: alpha ?? 2 * rank, layers: layers ?? adaptedLayers };
 }
 
 export function resolveLoss({ loss = {} }: JobSpec['train'], { losses }: Objective): Loss {

@@ -176,10 +176,3 @@ export interface ResolvedOutput {
   /** `temperature`: predictions divide their logits by one number that is fitted on the validation set. */
   readonly calibrate: 'none' | 'temperature';
 }
-
-/** Whether the adapters are limited to a transformer's last blocks, which depend on the head search. */
-export function adaptsLastBlocks<Job extends Pick<ResolvedJob, 'model'>>(
-  job: Job,
-): job is Job & { readonly model: { readonly adapters: AdapterRules } } {
-  return 'lastBlocks' in (job.model.adapters ?? {});
-}

@@ -1,7 +1,7 @@
 // Chooses the layers whose outputs a GPU keeps for the backward pass.
 
 import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
-import { adaptsLastBlocks, type ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { SizedJob } from './gpu-memory.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
 import type { PreparedStage } from './prepared-job.ts';
@@ -26,25 +26,14 @@ export function withActivationCheckpoints(sized: SizedJob, stages: readonly Prep
     const { stage, partition, layers, statistics } = planned;
     const trained = partition.suffix.slice(partition.suffix.findIndex((path) => layers.includes(path)));
     const cuts = trained.filter((path) => cutPoints.has(path));
-    // The head search may move the adapters down to these layers.
-    const isMovable = adaptsLastBlocks(job) && job.model.search !== undefined;
-    const frozenCuts = isMovable ? partition.suffix.filter((path) => cutPoints.has(path) && !cuts.includes(path)) : [];
     // Batch statistics would be measured twice.
     const counts = partCounts.filter((parts) => parts === 1 || (parts <= cuts.length && statistics.moved.length === 0));
     const candidates = counts.map((parts) => {
-      return parts === 1 ? stage : { ...stage, checkpoints: checkpointsFor(parts, cuts, frozenCuts) };
+      const ends = Array.from({ length: parts - 1 }, (_, i) => Math.floor(((i + 1) * cuts.length) / parts));
+      return parts === 1 ? stage : { ...stage, checkpoints: ends.map((end) => cuts[end - 1] as string) };
     });
     const fits = (one: typeof stage): boolean => gpuMemoryBytes(alone, { ...planned, stage: one }) <= estimatedBytesMax;
     return candidates.find(fits) ?? candidates.at(-1) ?? stage;
   });
   return { ...job, stages: fitted };
-}
-
-/** Divides `cuts` into equal parts, and continues backward through the `earlier` cut points with parts of that size. */
-function checkpointsFor(parts: number, cuts: readonly string[], earlier: readonly string[]): string[] {
-  const all = [...earlier, ...cuts];
-  const earlierParts = Math.ceil((earlier.length * parts) / cuts.length);
-  return Array.from({ length: earlierParts + parts - 1 }, (_, i) =>
-    Math.floor(((i + 1 - earlierParts) * cuts.length) / parts),
-  ).flatMap((end) => all[earlier.length + end - 1] ?? []);
 }

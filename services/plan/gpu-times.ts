@@ -9,9 +9,10 @@ import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { prefixComputes } from '@thaw/graph/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
-import { adaptsLastBlocks, type ResolvedTrainers } from '@thaw/job/resolved-job.ts';
+import type { ResolvedTrainers } from '@thaw/job/resolved-job.ts';
 import { forwardMacs, stepMacs } from '@thaw/models/mac-count.ts';
 import { compiledCosts, hostCosts, memoryPasses, referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import { isRecipeHead } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import type { StepCost } from '@thaw/schedule/step-time.ts';
 import { outputsOf, withLossPositions } from './activation-sizes.ts';
@@ -33,8 +34,8 @@ export function gpuInferenceSeconds(
 /** Seconds for one micro-batch's forward and backward pass through the trainable layers. */
 export function gpuBackwardSeconds(prepared: PreparedJob, planned: PreparedStage): number {
   const { stage, partition, trainable, layers } = planned;
-  // The estimate decides whether a job is compiled, so jobs without such adapters still count all layers in full.
-  const first = adaptsLastBlocks(prepared.job) ? partition.suffix.findIndex((path) => layers.includes(path)) : 0;
+  // The estimate decides whether a job is compiled, so jobs without the video recipe still count all layers in full.
+  const first = isRecipeHead(prepared.job.stages, 0) ? partition.suffix.findIndex((path) => layers.includes(path)) : 0;
   const [frozen, suffix] = [partition.suffix.slice(0, first), partition.suffix.slice(first)];
   const macs = stepMacs(
     withLossPositions(prepared),

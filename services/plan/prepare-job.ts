@@ -169,10 +169,10 @@ function withRecipe(parsed: ParsedJob, { source, trunk }: Pretrained, facts: Job
     trainSamples: facts.labels.values.length,
   };
   const recipe: Recipe = { ...applyRules(denseRules, given, known), augment: facts.samples.augment };
-  const { augment, search, adaptedBlocks, ...spec } = applyRules(recipeRules, recipe, known);
+  const { augment, search, ...spec } = applyRules(recipeRules, recipe, known);
   return {
     parsed: { ...parsed, job: { ...parsed.job, spec } },
-    facts: { ...facts, samples: { ...facts.samples, augment }, search, adaptedBlocks },
+    facts: { ...facts, samples: { ...facts.samples, augment }, search },
   };
 }
 

@@ -7,9 +7,9 @@ import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
 import { prefixComputes, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
-import { adaptsLastBlocks, type ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { forwardMacs } from '@thaw/models/mac-count.ts';
-import type { ResolvedStage, StageBoundary } from '@thaw/schedule/resolved-stage.ts';
+import { isRecipeHead, type ResolvedStage, type StageBoundary } from '@thaw/schedule/resolved-stage.ts';
 
 /** A prefix with at most this share of the model's operations is not worth caching. */
 const cheapShareMax = 0.2;
@@ -23,8 +23,8 @@ const trainingPasses = 3;
 /** `isRounded` is false if the job file asks for float32 features. */
 export function withStageBoundaries(job: ResolvedJob, graph: Graph, isRounded: boolean): ResolvedJob {
   // Mixing happens at the input, which is never cached, or at the boundary, which must then stay where it is.
-  // Adapters in the last blocks are the exception: their stage always starts from the frames.
-  if ((job.train.mixup || job.train.cutmix) && !adaptsLastBlocks(job)) return job;
+  // The video recipe is the exception: its LoRA stage always starts from the frames.
+  if ((job.train.mixup || job.train.cutmix) && !isRecipeHead(job.stages, 0)) return job;
   // The stages of a resumed run keep their boundaries, even if their epochs were corrected.
   if (job.stages.some(({ boundary }) => boundary)) return job;
   const { layers } = graph;

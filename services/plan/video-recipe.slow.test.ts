@@ -1,4 +1,4 @@
-// The LoRA recipe of video jobs, on a model that is deeper than its adapters.
+// The LoRA recipe of video jobs, on a model with 18 blocks.
 
 import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
@@ -7,6 +7,7 @@ import { after, before, it } from 'node:test';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { chosenModel } from '@thaw/job/chosen-model.ts';
 import { videoRules } from '@thaw/job/rules/video-recipe.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { writeDeepClipModel } from '../../test/support/fixtures/clip-models.ts';
 import { writeFlashClips } from '../../test/support/fixtures/flash-clips.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
@@ -37,42 +38,43 @@ function adapted({ adapters = [] }: Graph) {
   return [adapters[0]?.layer, adapters.at(-1)?.layer, adapters.length].join(' ').replaceAll('backbone/', '');
 }
 
-it('the adapters are in the last twelve blocks of the depth that the search chooses', async () => {
+it('the adapters are in all blocks of the depth that the search chooses', async () => {
   const prepared = await prepare(1000);
   const at = (cut: string) => chosenModel(prepared, { cut, pooling: 'mean' }).graph;
   assert.deepEqual([prepared.graph, at('block_14_add2'), at('block_11_add2'), at('block_5_add2')].map(adapted), [
-    'block_6_query block_17_mlp2 72',
-    'block_3_query block_14_mlp2 72',
+    'patches block_17_mlp2 109',
+    'patches block_14_mlp2 91',
     'patches block_11_mlp2 73',
     'patches block_5_mlp2 37',
   ]);
   assert.deepEqual(at('block_14_add2'), (await prepare(1000, 'model.cut=block_14_add2')).graph);
 });
 
-it('layers that the job file names are adapted at any depth', async () => {
+it('only the layers that the job file names are adapted', async () => {
   const { graph } = await prepare(1000, 'model.adapters.layers=["block_*_value"]');
   assert.equal(adapted(graph), 'block_0_value block_17_value 18');
 });
 
 for (const field of ['train.seed=2', 'train.mixup={}', 'data.augment=[]']) {
-  it(`the frozen blocks run within the step, on compact copies, with ${field}`, async () => {
+  it(`the stage starts from the frames of compact copies, with ${field}`, async () => {
     const { graph, stages } = await prepare(1000, field);
     assert.deepEqual([stages[1]?.partition.boundary, stages[1]?.stage.readsCopies], [[graph.input], true]);
   });
 }
 
-it('activation checkpoints also divide the blocks to which the search can move the adapters', async () => {
-  const checkpointsWith = async (...set: string[]) =>
-    (await prepare(1000, 'model.input.size=224', 'train.microBatch=96', ...set)).job.stages[1]?.checkpoints ?? [];
-  const [searched, pinned] = [
-    await checkpointsWith(),
-    await checkpointsWith('model.cut=block_17_add2', 'model.pooling=motion'),
-  ];
-  const blocks = searched.map((layer) => Number(/\d+/.exec(layer)));
-  const gaps = [...blocks, 17].map((block, i) => block - (blocks[i - 1] ?? -1));
-  assert.ok(pinned.length > 0 && searched.length > pinned.length);
-  assert.deepEqual(searched.slice(-pinned.length), pinned);
-  assert.ok(Math.max(...gaps) <= Math.ceil(12 / (pinned.length + 1)));
+it('a large job overlaps its steps on more shards, and its head keeps its batch', async () => {
+  const batchesOf = async (clips: number, ...set: string[]) => {
+    const { data, stages } = (await prepare(clips, 'model.input.size=224', ...set)).job;
+    const [head, lora] = stages as [ResolvedStage, ResolvedStage];
+    const headBatch = data.shards * head.microBatch;
+    return [data.shards, headBatch, lora.microBatch, lora.overlapsSteps ?? lora.localSteps, lora.learningRate];
+  };
+  assert.deepEqual(await batchesOf(20_000), [64, 64, 2, true, 1e-3]);
+  assert.deepEqual(await batchesOf(20_000, 'train.localSteps=1'), [16, 64, 2, undefined, 1e-3]);
+  assert.deepEqual(await batchesOf(20_000, 'train.microBatch=4'), [16, 64, 4, 4, 1e-3]);
+  assert.deepEqual(await batchesOf(20_000, 'defaults=6'), [16, 64, 2, 4, 1e-3]);
+  assert.deepEqual(await batchesOf(20_000, 'data.shards=128'), [128, 256, 2, true, 7.1e-4]);
+  assert.deepEqual(await batchesOf(1000), [8, 16, 2, undefined, 1e-3]);
 });
 
 it("the job file's epochs and learning rate leave the head stage as it is", async () => {

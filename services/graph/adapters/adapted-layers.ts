@@ -6,7 +6,6 @@ import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Adapter, Graph } from '../graph.ts';
 import type { Layer } from '../layers/layer.ts';
 import { numberOf } from '../layers/layer-config.ts';
-import { blockEnds } from '../stages/blocks.ts';
 import { layersMatching, suggestedLayers } from '../stages/select.ts';
 
 export interface AdapterRules {
@@ -14,8 +13,6 @@ export interface AdapterRules {
   readonly alpha: number;
   /** Globs over layer paths, with or without `backbone/`; `last(n)` and `block(NAME)` work too. */
   readonly layers: readonly string[];
-  /** If a transformer has more blocks than this, only its last ones are adapted, and nothing before them. */
-  readonly lastBlocks?: number;
 }
 
 /**
@@ -33,8 +30,7 @@ export function defaultAdaptedLayers({ layers }: Pick<Graph, 'layers'>): readonl
  * Resolves the rules to adapters. Throws JobInvalid if a glob matches no layer, or the rank is too large for all of its
  * matches.
  */
-export function adaptersFor(graph: Graph, rules: AdapterRules): Adapter[] {
-  const { rank, alpha, layers: patterns, lastBlocks } = rules;
+export function adaptersFor(graph: Graph, { rank, alpha, layers: patterns }: AdapterRules): Adapter[] {
   const eligible = new Map(graph.layers.filter(canBeAdapted).map((layer) => [layer.path, layer]));
   const chosen = new Set<string>();
   for (const pattern of patterns) {
@@ -44,11 +40,7 @@ export function adaptersFor(graph: Graph, rules: AdapterRules): Adapter[] {
     if (fitting.length === 0) throw rankTooLarge(matched, rank);
     for (const { path } of fitting) chosen.add(path);
   }
-  const lastFrozen = lastBlocks === undefined ? undefined : blockEnds(graph).at(-lastBlocks - 1);
-  const adaptable = graph.layers.slice(lastFrozen ? graph.layers.indexOf(lastFrozen) + 1 : 0);
-  return adaptable
-    .filter(({ path }) => chosen.has(path))
-    .map(({ path }) => ({ layer: path, rank, scale: alpha / rank }));
+  return [...eligible.keys()].filter((path) => chosen.has(path)).map((layer) => ({ layer, rank, scale: alpha / rank }));
 }
 
 /**

@@ -26,7 +26,7 @@ import { isInVersion, type Rule, type RuleContext } from './rule.ts';
 import { defaultLearningRate, resolveStage, type ScheduleFacts, type StageRule, usesSgd } from './stage-draft.ts';
 
 /** The job file, and the choices that it has no fields for. */
-export type Recipe = JobSpec & Pick<JobFacts, 'search' | 'adaptedBlocks'> & Pick<ResolvedSamples, 'augment'>;
+export type Recipe = JobSpec & Pick<JobFacts, 'search'> & Pick<ResolvedSamples, 'augment'>;
 
 interface RecipeFacts extends RuleContext, JobFacts {
   /** The backbone, up to the cut. */
@@ -36,7 +36,6 @@ interface RecipeFacts extends RuleContext, JobFacts {
 export type RecipeRule = Rule<Recipe, RecipeFacts>;
 
 const adaptedLayers = [...attentionLayers, 'mlp1', 'mlp2'];
-const adaptedBlocks = 12;
 /** A small dataset gets more epochs, until the stage has seen this many clips. */
 const length = { clips: 20_000, epochsMin: 5, epochsMax: 10 };
 const peakLearningRate = 1e-3;
@@ -152,13 +151,13 @@ export const videoRules: readonly RecipeRule[] = [
     name: 'video-adapters',
     since: 7,
     when: 'a video job has `lp-lora`',
-    sets: `rank ${loraRank} in the attention and MLPs of a transformer's last ${adaptedBlocks} blocks, and in its patch embedding if it has at most ${adaptedBlocks}; or in the last third of a CNN`,
-    why: 'Further from the output, bfloat16 distorts the gradient.',
+    sets: `rank ${loraRank} in a transformer's patch embedding, attention and MLPs, or in the last third of a CNN`,
+    why: 'In a new domain, the first blocks must change too.',
     apply(recipe, { trunk }) {
       if (!hasVideoLora(recipe)) return recipe;
       const { model } = recipe;
       const adapters = { rank: loraRank, layers: loraLayers(trunk, adaptedLayers), ...model.adapters };
-      return { ...recipe, model: { ...model, adapters }, ...(!model.adapters?.layers && { adaptedBlocks }) };
+      return { ...recipe, model: { ...model, adapters } };
     },
   },
 ];
