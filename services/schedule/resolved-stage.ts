@@ -40,7 +40,7 @@ export interface ResolvedStage {
   readonly emaDecay: number | null;
   /** Optimizer steps that each shard takes between two all-reduces. Absent if gradients are averaged in every step. */
   readonly localSteps?: number;
-  /** Set if each step is computed while the previous one is all-reduced (ADR 52). It excludes `localSteps`. */
+  /** Set if each step is computed while the previous one is all-reduced (ADR 53). It excludes `localSteps`. */
   readonly overlapsSteps?: true;
   /** Set if a round adds the shards' mean gradient to the second moment (ADR 28), as it does from `defaults: 4` on. */
   readonly normalizesRounds?: true;

@@ -1,4 +1,4 @@
-// The LoRA stage of a large video job hides each all-reduce behind the next step (ADR 52). Its step has the clips of a
+// The LoRA stage of a large video job hides each all-reduce behind the next step (ADR 53). Its step has the clips of a
 // round of local steps, but each micro-batch in a shard of its own, so that the work divides among more GPUs.
 
 import type { StageFacts } from '../job-facts.ts';

@@ -1,4 +1,4 @@
-// The arithmetic of overlapped steps (docs/adr/0052-overlapped-steps.md). A step is computed while the previous one is
+// The arithmetic of overlapped steps (docs/adr/0053-overlapped-steps.md). A step is computed while the previous one is
 // still being all-reduced, at a forecast of the weights. The forecasts are part of the state, so results do not depend on
 // whether the two really overlapped.
 
