@@ -25,7 +25,13 @@ import { exchangeSize, networkBytesPerStep } from '@thaw/plan/stage-exchange.ts'
 import { atLargestHead } from '@thaw/plan/stage-tensors.ts';
 import { cachedSamples, stageBytes, type TrainerNeeds, trainerNeeds, viewsUsed } from '@thaw/plan/trainer-needs.ts';
 import { type TrainingMethod, trainingMethods } from '@thaw/plan/training-methods.ts';
-import { type ResolvedStage, regularStages, type SampleLimit, stageSamples } from '@thaw/schedule/resolved-stage.ts';
+import {
+  type ResolvedStage,
+  regularStages,
+  type SampleLimit,
+  stageSamples,
+  stageShards,
+} from '@thaw/schedule/resolved-stage.ts';
 import { defaultTopology, type Topology } from '@thaw/schedule/step-time.ts';
 import type { ThroughputUnit } from '@thaw/tasks/modalities/modality.ts';
 import type { TestViews } from '@thaw/tasks/modalities/test-views.ts';
@@ -121,6 +127,8 @@ export interface StageSummary {
   readonly samples?: SampleLimit;
   /** Set if the stage runs only after a rollback of the one before it. */
   readonly isFallback?: true;
+  /** Set if the stage has its own number of shards. */
+  readonly shards?: number;
   readonly microBatch: number;
   readonly globalBatch: number;
   readonly stepsPerEpoch: number;
@@ -240,8 +248,9 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
     statisticsLayers: statistics.moved.entries.length + statistics.adapted.entries.length,
     ...(stage.sampleLimit && { samples: { train, validation } }),
     ...(stage.isFallback && { isFallback: true }),
+    ...(stage.shards && { shards: stage.shards }),
     microBatch: stage.microBatch,
-    globalBatch: Math.min(stage.microBatch * job.data.shards, train),
+    globalBatch: Math.min(stage.microBatch * stageShards(job.data, stage), train),
     stepsPerEpoch: plan.stepsPerEpoch,
     epochsMax: epochsOf(plan),
     stepsMax: plan.steps,

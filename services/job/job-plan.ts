@@ -243,6 +243,8 @@ export interface StagePlan {
   readonly steps: number;
   /** Steps per all-reduce; absent if it is 1. */
   readonly localSteps?: number;
+  /** Absent if the stage has the job's shards. */
+  readonly shards?: number;
   readonly advanceOn: AdvanceRule | null;
   /** The validation metric that decides which epoch of the stage is best. */
   readonly metric: string;

@@ -2,6 +2,7 @@
 // kernel launches and holds a gradient until the step ends, so the fewest shards whose micro-batch fits are best. Pure.
 
 import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import { type ResolvedStage, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf, localStepsShardsMax } from '@thaw/schedule/rounds.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
 import { oversizedTensor } from './gpu-tensors.ts';
@@ -87,7 +88,7 @@ export function withLocalSteps(prepared: PreparedJob, values: readonly number[])
 
 /** The multiples of the number of GPUs that divide the batch size of every stage, in ascending order. */
 function shardCounts({ job, plan }: PreparedJob, gpus: number): number[] {
-  const batches = [job.train, ...job.stages].map(({ microBatch }) => microBatch * job.data.shards);
+  const batches = [job.train, ...job.stages].map((part) => batchSizeOf(job, part));
   const divides = (shards: number): boolean =>
     batches.every(
       (batch) => batch % shards === 0 && batch >= microBatchMin * shards && batch <= microBatchMax * shards,
@@ -100,9 +101,11 @@ function shardCounts({ job, plan }: PreparedJob, gpus: number): number[] {
 /** The job with this number of shards, at the nearest possible batch size. */
 export function withShards(prepared: PreparedJob, shards: number): PreparedJob {
   const { job } = prepared;
-  const rescaled = <Part extends { readonly microBatch: number }>(part: Part): Part => ({
+  // A job file that sets data.shards has no stage with shards of its own.
+  const rescaled = <Part extends Batched>(part: Part): Part => ({
     ...part,
-    microBatch: Math.max(microBatchMin, Math.round((part.microBatch * job.data.shards) / shards)),
+    ...(part.shards && { shards }),
+    microBatch: Math.max(microBatchMin, Math.round(batchSizeOf(job, part) / shards)),
   });
   const changed: PreparedJob = {
     ...prepared,
@@ -110,6 +113,12 @@ export function withShards(prepared: PreparedJob, shards: number): PreparedJob {
     stages: prepared.stages.map((one) => ({ ...one, stage: rescaled(one.stage) })),
   };
   return withLocalSteps(changed, job.stages.map(localStepsOf));
+}
+
+type Batched = Pick<ResolvedStage, 'microBatch' | 'shards'>;
+
+function batchSizeOf({ data }: PreparedJob['job'], part: Batched): number {
+  return part.microBatch * stageShards(data, part);
 }
 
 function layoutOf(prepared: PreparedJob): BatchLayout {

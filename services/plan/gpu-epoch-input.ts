@@ -2,6 +2,7 @@
 // cache miss that is downloaded, decoded and computed again. Only that computation does not overlap with training. Pure.
 
 import { podCacheBytesMax } from '@thaw/schedule/cost-constants.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { decodingCores, featureStoreOf, type StageFeatures, storeBytesOf, transferSeconds } from './gpu-pass-time.ts';
 import { type GpuLayout, type Hardware, largestShare } from './gpu-step-time.ts';
 import type { PreparedJob } from './prepared-job.ts';
@@ -17,9 +18,14 @@ export interface EpochInput {
   readonly fillSeconds: number;
 }
 
-export function epochInput(prepared: PreparedJob, features: StageFeatures, group: Hardware & GpuLayout): EpochInput {
+export function epochInput(
+  prepared: PreparedJob,
+  features: StageFeatures,
+  group: Hardware & GpuLayout,
+  stage?: ResolvedStage,
+): EpochInput {
   const { bytes, epochBytes, precedingBytes, isReused, uncached, viewSeconds } = features;
-  const ownShare = largestShare(prepared, group.gpus);
+  const ownShare = largestShare(prepared, group.gpus, stage);
   const shareIn = (roomBytes: number): number => (bytes > 0 ? Math.min(1, Math.max(0, roomBytes) / bytes) : 0);
   const storedShare = shareIn(storeBytesOf(prepared, group) - precedingBytes);
   // On one machine, the default store is the trainers' disk.

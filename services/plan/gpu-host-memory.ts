@@ -4,6 +4,7 @@
 import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import { stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { readAheadBytes } from '@thaw/tasks/modalities/loader-layout.ts';
 import { gpuBytesNeeded } from './gpu-batches.ts';
 import { stateVectors } from './gpu-memory.ts';
@@ -43,7 +44,7 @@ export function gpuHostBytes(prepared: PreparedJob, planned: PreparedStage, size
   const hasRoom = gpuBytesNeeded(prepared, planned) + spilledStates * stateBytes <= referenceGpu.memoryBytes;
   const states = stateBytes * (hasRoom ? 1 : 1 + spilledStates);
   const vectors = gradientBytes * (trainableCopies + (Math.min(trainers.max, data.shards) > 1 ? exchangeCopies : 0));
-  const copies = isStreamed ? streamedCopies * data.shards : microBatchCopies;
+  const copies = isStreamed ? streamedCopies * stageShards(data, planned.stage) : microBatchCopies;
   const batches = Math.min(batchBytesMax, copies * planned.stage.microBatch * sampleBytes);
   const readAhead = Math.min(readAheadBytes.gpu, prepared.plan.samples.train * sampleBytes);
   const graphs = planned.trainable.every(({ name }) => name.startsWith('head/')) ? 0 : backboneGraphBytes;

@@ -7,7 +7,7 @@ import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import { compiledCosts, jobCosts } from '@thaw/schedule/cost-constants.ts';
-import { regularStages, stageSamples } from '@thaw/schedule/resolved-stage.ts';
+import { regularStages, stageSamples, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
 import type { StepTime } from '@thaw/schedule/step-time.ts';
@@ -135,8 +135,8 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
     (plan.validatesStart ? validationSeconds : 0) + subsets * secondsFor(plan.subset?.samples);
   const timeOn = (trainers: number): GpuStageTime => {
     const members = { ...group, gpus: trainers };
-    const [step, share] = [stepOn(members), largestShare(prepared, trainers)];
-    const input = epochInput(prepared, features, members);
+    const [step, share] = [stepOn(members), largestShare(prepared, trainers, stage)];
+    const input = epochInput(prepared, features, members, stage);
     const { recomputation, download, decoding, cache } = input.seconds;
     const epochEndSeconds = validationSeconds / trainers + jobCosts.epochEndSeconds;
     const trainingSeconds = plan.stepsPerEpoch * step.stepSeconds + epochEndSeconds;
@@ -168,7 +168,9 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
         stageEndSecondsOf(planned),
     };
   };
-  const choices = Array.from({ length: Math.min(group.gpus, prepared.job.data.shards) }, (_, i) => timeOn(i + 1));
+  const choices = Array.from({ length: Math.min(group.gpus, stageShards(prepared.job.data, stage)) }, (_, i) =>
+    timeOn(i + 1),
+  );
   return (gpus) => {
     const best = fastest(choices.slice(0, gpus));
     if (index > 0) return best;

@@ -12,7 +12,7 @@ import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { rankedCount } from '@thaw/graph/stages/ranked.ts';
 import { parametersOf } from '@thaw/graph/weights/parameters.ts';
-import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
+import { type Optimizer, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { largestLive, withLossPositions } from './activation-sizes.ts';
 import { chunkShares } from './gpu-tensors.ts';
@@ -84,7 +84,7 @@ function stepVectorBytes({ job }: SizedJob, { stage }: PreparedStage, gradient: 
   const slots = optimizerSlots(stage.optimizer);
   if (localStepsOf(stage) > 1)
     return { vectors: (slots + 2) * gradient, waiting: 0, update: updateBytes(gradient, slots) };
-  const shards = Math.ceil(job.data.shards / job.trainers.min);
+  const shards = Math.ceil(stageShards(job.data, stage) / job.trainers.min);
   const update = Math.max((shards + 1) * gradient, updateBytes(gradient, slots + Number(stage.emaDecay !== null)));
   return { vectors: 0, waiting: (shards - 1) * gradient, update };
 }

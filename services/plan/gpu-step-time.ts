@@ -2,6 +2,7 @@
 
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
 import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import { type ResolvedStage, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import type { MeasuredStage } from '@thaw/schedule/scale-estimate.ts';
 import {
   defaultTopology,
@@ -67,11 +68,12 @@ export function gpuStepCosts(
   { gpu = referenceGpu, slowdowns }: Hardware,
 ): (gpus: number) => StepCost {
   const planned = prepared.stages[index] as PreparedStage;
-  const samples = cachedSamples(prepared, viewsUsed(prepared, planned.plan));
+  const samples = cachedSamples(prepared, viewsUsed(prepared, planned.plan), planned.stage);
   const featureBytes = samples * sampleBytesAt(prepared.graph, planned.partition);
   const backwardSeconds = gpuBackwardSeconds(prepared, planned) * (slowdowns?.[index]?.backward ?? 1);
   return (gpus) => {
-    const residentShare = (residentMemoryShare * gpu.memoryBytes) / (largestShare(prepared, gpus) * featureBytes);
+    const residentShare =
+      (residentMemoryShare * gpu.memoryBytes) / (largestShare(prepared, gpus, planned.stage) * featureBytes);
     return gpuStepCost(prepared, planned, { backwardSeconds, residentShare: Math.min(1, residentShare) });
   };
 }
@@ -94,8 +96,9 @@ export function slowdownsOf(prepared: PreparedJob, measured: readonly MeasuredSt
 }
 
 /** The share of the samples that belongs to the trainer with the most shards. */
-export function largestShare({ job: { data } }: PreparedJob, gpus: number): number {
-  return shardsPerTrainer(data.shards, gpus) / data.shards;
+export function largestShare({ job: { data } }: PreparedJob, gpus: number, stage?: ResolvedStage): number {
+  const shards = stageShards(data, stage);
+  return shardsPerTrainer(shards, gpus) / shards;
 }
 
 /** Links are assumed to be fast, because the coordinator notices a slow exchange, but not a fast one that it never tries. */

@@ -7,6 +7,7 @@ import { modelOutput } from '@thaw/graph/model-output.ts';
 import { selectionProblem } from '@thaw/graph/stages/select.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { type ResolvedStage, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { flipAxes } from '@thaw/tasks/modalities/images/augmentation/flips.ts';
 import { mixWarnings } from './mixing.ts';
 
@@ -61,10 +62,11 @@ const microBatchMin = 2;
 
 /** Warns about stages whose global batch covers the whole training set. */
 function stepWarnings({ stages, data }: ResolvedJob, trainSamples: number): string[] {
-  const oversizedStages = stages.filter(({ microBatch }) => microBatch * data.shards >= trainSamples);
+  const batchSizeOf = (stage: ResolvedStage): number => stage.microBatch * stageShards(data, stage);
+  const oversizedStages = stages.filter((stage) => batchSizeOf(stage) >= trainSamples);
   if (oversizedStages.length === 0) return [];
   const names = oversizedStages.map(({ name }) => `"${name}"`).join(', ');
-  const globalBatchSize = Math.max(...oversizedStages.map(({ microBatch }) => microBatch)) * data.shards;
+  const globalBatchSize = Math.max(...oversizedStages.map(batchSizeOf));
   const lowerable = [
     ...(oversizedStages.some(({ microBatch }) => microBatch > microBatchMin) ? ['train.microBatch'] : []),
     ...(data.shards > 1 ? ['data.shards'] : []),

@@ -14,7 +14,7 @@ import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { RuleContext } from '@thaw/job/rules/rule.ts';
 import { applyRules } from '@thaw/job/rules/rule.ts';
 import { epochSettingsDigest, stageSettingsDigest } from '@thaw/job/settings-digests.ts';
-import { type ResolvedStage, regularStages, stageSamples } from '@thaw/schedule/resolved-stage.ts';
+import { type ResolvedStage, regularStages, stageSamples, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf, roundsPerEpoch } from '@thaw/schedule/rounds.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/schedule/steps.ts';
 import { checkStatistics } from './check-statistics.ts';
@@ -76,7 +76,7 @@ function prepareStage(graph: Graph, job: ResolvedJob, options: StageOptions): Pr
     stage,
     statistics,
     tensors: trainable.length,
-    shards: job.data.shards,
+    shards: stageShards(job.data, stage),
     trainSamples: stageSamples(sampleCounts(options.manifest), stage).train,
     views: job.data.views,
   });
@@ -118,7 +118,7 @@ function stagePlan(
   const { data, output, stages } = job;
   const { train, validation } = stageSamples(sampleCounts(manifest), stage);
   const validationParts = evaluationPartCount(validation, blockSizeOf(graph), job);
-  const largestShard = shardSize(train, data.shards, 0);
+  const largestShard = shardSize(train, stageShards(data, stage), 0);
   const perEpoch = stepsPerEpoch([largestShard], stage.microBatch);
   const { name, advanceOn, optimizerState, onEnter, onWorse } = stage;
   const ranked = rankedCount(stage.select);
@@ -133,6 +133,7 @@ function stagePlan(
     stepsPerEpoch: perEpoch,
     steps: stageStepsMax(stage, perEpoch),
     ...(stage.localSteps && { localSteps: stage.localSteps }),
+    ...(stage.shards && { shards: stage.shards }),
     advanceOn,
     metric,
     optimizerState,

@@ -13,6 +13,7 @@ import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { withActivationCheckpoints } from './activation-checkpoints.ts';
 import { jobRepaysCompilation } from './compile-default.ts';
 import { jobCopyFormat, onCopies, withCopyStages } from './copy-stages.ts';
+import { withMergedShards } from './head-batches.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { withStageBoundaries } from './stage-boundaries.ts';
 
@@ -47,6 +48,18 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
     sets: 'the same copies as the input of the head search and of all other stages',
     why: 'Each video is then decoded once, which needs no GPU.',
     apply: (job) => (jobCopyFormat(job) ? { ...job, stages: job.stages.map(onCopies) } : job),
+  },
+  {
+    name: 'head-batches',
+    since: 7,
+    when: '`head-shards` applies',
+    sets: 'the same batch in the fewest shards that fit a trainer',
+    why: 'Each shard costs the host a launch.',
+    yieldsTo: [{ field: 'train.microBatch' }],
+    apply: (job, facts) => ({
+      ...job,
+      stages: facts.stages.map((stage) => withMergedShards({ ...facts, job }, stage)),
+    }),
   },
   {
     name: 'activation-checkpoints',

@@ -2,6 +2,7 @@
 
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { type ExchangeSize, exchangesPerStep, networkBytes, type Topology } from '@thaw/schedule/step-time.ts';
 import type { PreparedStage } from './prepared-job.ts';
@@ -15,7 +16,7 @@ export function exchangeSize({ data, train }: ResolvedJob, { stage, plan, traina
   const localSteps = localStepsOf(stage);
   const elementBytes = train.gradientPrecision === 'int16' && localSteps === 1 ? 2 : 4;
   const wireBytes = elementBytes * trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
-  return { shards: data.shards, stepsPerEpoch: plan.stepsPerEpoch, localSteps, wireBytes };
+  return { shards: stageShards(data, stage), stepsPerEpoch: plan.stepsPerEpoch, localSteps, wireBytes };
 }
 
 /** Mean bytes per step that all nodes together send to each other. */

@@ -23,7 +23,7 @@ import { distinctViews } from '@thaw/job/duplicate-views.ts';
 import { epochsOf } from '@thaw/job/job-plan.ts';
 import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { podCacheBytesMax } from '@thaw/schedule/cost-constants.ts';
-import { type ResolvedStage, stageSamples } from '@thaw/schedule/resolved-stage.ts';
+import { type ResolvedStage, stageSamples, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { loaderCoresMax } from '@thaw/tasks/modalities/loader-layout.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
@@ -101,9 +101,10 @@ export function trainerNeeds(prepared: PreparedJob, cores = loaderCoresMax): Tra
 
 /** A pod caches a small job whole. Of a large one, it caches one stage's features for its share of the smallest group. */
 function diskCacheBytes(prepared: PreparedJob): number {
-  const { data, trainers } = prepared.job;
+  const { data, trainers, stages } = prepared.job;
   const levels = featureLevelBytes(prepared);
-  const ownBytes = (Math.max(0, ...levels) * Math.ceil(data.shards / trainers.min)) / data.shards;
+  const shareOf = (shards: number): number => Math.ceil(shards / trainers.min) / shards;
+  const ownBytes = Math.max(0, ...levels) * Math.max(...stages.map((stage) => shareOf(stageShards(data, stage))));
   const limit = trainers.cache?.diskBytes ?? Math.max(diskCacheBytesDefault, Math.min(podCacheBytesMax, ownBytes));
   return Math.ceil(Math.min(limit, sampleBytes(prepared) + sumOf(levels)));
 }
@@ -134,7 +135,7 @@ export function stageBytes(
     const sizes = { gradientBytes, featureBytes, sampleBytes, isStreamed };
     return { memoryBytes: gpuHostBytes(prepared, planned, sizes) + searchBytes, featureBytes };
   }
-  const ownedShards = Math.ceil(job.data.shards / job.trainers.min);
+  const ownedShards = Math.ceil(stageShards(job.data, stage) / job.trainers.min);
   const optimizerSlots = 2;
   const emaCopies = stage.emaDecay === null ? 0 : 1;
   const state = gradientBytes * (1 + optimizerSlots + emaCopies);

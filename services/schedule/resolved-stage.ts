@@ -36,6 +36,8 @@ export interface ResolvedStage {
   /** Strength α of L2-SP, α/2·‖w−w₀‖² with w₀ the pretrained value; 0 = off. */
   readonly l2sp: number;
   readonly microBatch: number;
+  /** Set if the stage divides the training set into its own number of shards, at most `data.shards` (ADR 52). */
+  readonly shards?: number;
   /** Decay of the moving average of the weights; null = none. */
   readonly emaDecay: number | null;
   /** Optimizer steps that each shard takes between two all-reduces. Absent if gradients are averaged in every step. */
@@ -111,6 +113,11 @@ export function isRecipeHead(stages: readonly ResolvedStage[], index: number): b
 /** The stages that run if none is rolled back. They keep their indices. */
 export function regularStages<Stage extends Pick<ResolvedStage, 'isFallback'>>(stages: readonly Stage[]): Stage[] {
   return stages.filter(({ isFallback }) => !isFallback);
+}
+
+/** The number of micro-batches in a step of a stage. `job` is the job's `data` or its plan. */
+export function stageShards(job: { readonly shards: number }, { shards }: Pick<ResolvedStage, 'shards'> = {}): number {
+  return shards ?? job.shards;
 }
 
 /** The sample counts of a job's splits, reduced to those that a stage reads. */

@@ -5,6 +5,7 @@ import { sourceState } from '@thaw/common/wire/source-state.ts';
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
+import { stageShards } from '@thaw/schedule/resolved-stage.ts';
 import type { Round } from '@thaw/schedule/rounds.ts';
 import { InvariantViolation } from './journal.ts';
 import { hasNan, samplesOf } from './small-model.ts';
@@ -141,7 +142,7 @@ export class Checks {
     const { plan, localSteps } = this.#world.scenario;
     let samples = 0;
     for (let step = first; step <= last; step++) {
-      for (let shard = 0; shard < plan.shards; shard++) {
+      for (let shard = 0; shard < stageShards(plan, plan.stages[stage]); shard++) {
         const at = { step, shard, startsEpoch: step === epochFirstStep };
         if (localSteps[stage] === 1 || !hasNan(at)) samples += samplesOf(at);
       }

@@ -99,7 +99,12 @@ export class ModelState implements TrainedStages {
 
   #openStage(index: number, reset: boolean): TrainingStage {
     const { plan, optimizers, localSteps } = this.#scenario;
-    const { name, stepsPerEpoch, steps } = plan.stages[index] as Scenario['plan']['stages'][number];
+    const {
+      name,
+      stepsPerEpoch,
+      steps,
+      shards = plan.shards,
+    } = plan.stages[index] as Scenario['plan']['stages'][number];
     const tensors = stageTensors(index);
     const { layout, specs } = tensors;
     const rule: UpdateRule = {
@@ -126,8 +131,8 @@ export class ModelState implements TrainedStages {
       },
       state: this.#state,
       rule,
-      shards: plan.shards,
-      statistics: { layout: noStatistics, samplesMax: plan.shards, contributionsMax: plan.shards },
+      shards,
+      statistics: { layout: noStatistics, samplesMax: shards, contributionsMax: shards },
     });
     return {
       ...step,
@@ -139,7 +144,14 @@ export class ModelState implements TrainedStages {
         this.#changes += 1;
         return inPieces(step.beginRound(round), layout.length);
       },
-      stage: { name, learningRate: 0.01, warmupSteps: 2, curve: 'linear', localSteps: localSteps[index] as number },
+      stage: {
+        name,
+        shards,
+        learningRate: 0.01,
+        warmupSteps: 2,
+        curve: 'linear',
+        localSteps: localSteps[index] as number,
+      },
       layout,
       statistics: { moved: noStatistics },
       stepsPerEpoch,

@@ -22,6 +22,8 @@ const purposes = {
   subsets: 16,
   restarts: 17,
   fallback: 18,
+  shards: 28,
+  copies: 29,
 } as const;
 
 export type Purpose = keyof typeof purposes;

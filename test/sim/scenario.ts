@@ -131,7 +131,7 @@ export function scenarioOf(seed: number): Scenario {
   };
   const paced = chance.happens(0.2) ? withLongSteps(drawn) : drawn;
   return withPolicyFaults(
-    withBadNodes(withIdling(withMesh(withSharing(withFallback(withRestarts(withSubsets(paced))))))),
+    withBadNodes(withIdling(withMesh(withSharing(withOwnShards(withFallback(withRestarts(withSubsets(paced)))))))),
   );
 }
 
@@ -170,6 +170,16 @@ function withFallback(drawn: Scenario): Scenario {
     second,
     { ...last, isFallback: true },
   ];
+  return { ...drawn, plan: { ...drawn.plan, stages } };
+}
+
+/** Gives the first stage and a fallback stage their own shards, which may be fewer than the trainers. */
+function withOwnShards(drawn: Scenario): Scenario {
+  const chance = seededRandom(drawn.seed, 'shards');
+  if (!chance.happens(0.3)) return drawn;
+  const stages = drawn.plan.stages.map((stage, index) =>
+    index === 0 || stage.isFallback ? { ...stage, shards: chance.between(1, drawn.plan.shards) } : stage,
+  );
   return { ...drawn, plan: { ...drawn.plan, stages } };
 }
 

@@ -14,7 +14,7 @@ import {
   rangeStepsMin,
   suggestedRate,
 } from '@thaw/schedule/range-test.ts';
-import { isRecipeHead, type ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { isRecipeHead, type ResolvedStage, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { ensureEngine } from '@thaw/terminal/command/ensure-components.ts';
 import { integerBetween } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -62,7 +62,7 @@ async function findRate(world: World, job: string, { from, to, steps }: RateRang
     stage: stage.name,
     optimizer: stage.optimizer.kind,
     engine: engineClass.engine,
-    batch: stage.microBatch * prepared.job.data.shards,
+    batch: stage.microBatch * stageShards(prepared.job.data, stage),
     learningRate: stage.learningRate,
     range: { from, to, steps },
     points,

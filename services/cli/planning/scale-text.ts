@@ -3,7 +3,7 @@
 
 import { bytesText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.ts';
-import { regularStages } from '@thaw/schedule/resolved-stage.ts';
+import { regularStages, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import {
   bestTrainers,
   estimateStage,
@@ -42,7 +42,7 @@ export function scaleSummary(
     peakBytes,
     stages: regularStages(plan.stages).map((stage, index) => {
       const measured = stages[index] ?? { frozenSeconds: 0, shardSeconds: 0 };
-      const size = { ...stage, shards: plan.data.shards, passes: passesOf(plan, stage) };
+      const size = { ...stage, shards: stageShards(plan.data, stage), passes: passesOf(plan, stage) };
       const estimates = trainersToCompare(Math.max(plan.data.shards, trainersMax)).map((trainers) =>
         estimateStage(size, { readSeconds, computingShare, stage: measured }, trainers, plan.topology),
       );

@@ -2,6 +2,7 @@
 // robin, class by class, in order of their ID hashes. Shard sizes differ by at most one.
 
 import type { Column, NumberColumn } from './columns.ts';
+import { assignParts } from './evaluation-parts.ts';
 import { hashOrder } from './hash-order.ts';
 import type { DataManifest, SampleColumns } from './manifest.ts';
 import { stratifiedPart } from './stratified-part.ts';
@@ -49,6 +50,11 @@ function shardByFile({ ids, paths }: Pick<SampleColumns, 'ids' | 'paths'>, shard
     start = end;
     return shardRows;
   });
+}
+
+/** The owner of each shard of a stage. A stage's own `shards` are spread over the owners of the job's, and some may get none. */
+export function stageOwners(shardOwners: readonly number[], shards = shardOwners.length): readonly number[] {
+  return shards === shardOwners.length ? shardOwners : assignParts(shards, shardOwners);
 }
 
 export function shardSize(samples: number, shards: number, shard: number): number {

@@ -5,6 +5,7 @@ import { sumOf } from '@thaw/common/data/sum.ts';
 import type { StagePlan } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
+import { stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { exchangesPerStep } from '@thaw/schedule/step-time.ts';
 import { expectedSteps } from '@thaw/schedule/steps.ts';
@@ -71,8 +72,9 @@ export function scaleAdvisor(slots?: number): ScaleAdvisor {
     if (beats.some(({ phaseSeconds }) => phaseSeconds < settledSeconds) || beats.every(({ done }) => done === 0))
       return null;
     advice = adviseOnPass(extraction, beats.length, scalingLimits(state, slots));
-    return spareTrainers(state) > 0 && extraction.secondsLeft > fillSecondsMax
-      ? { stage: train.stage, trainers: state.plan.shards, reason: 'features are missing' }
+    const trainers = stageShards(state.plan, state.plan.stages[train.stage]);
+    return spareTrainers(state) > 0 && beats.length < trainers && extraction.secondsLeft > fillSecondsMax
+      ? { stage: train.stage, trainers, reason: 'features are missing' }
       : null;
   };
 
@@ -221,7 +223,7 @@ function runningStage({ state, train, beats, now }: Observed, tried: RunningStag
   return {
     name,
     task: state.plan.task ?? 'imageClassification',
-    shards: state.plan.shards,
+    shards: stageShards(state.plan, plan),
     stepsPerEpoch,
     exchangesPerStep: exchangesPerStep(stepsPerEpoch, localStepsOf(plan)),
     left,

@@ -2,6 +2,7 @@
 // training. Each stage starts with the speeds of the pass, and its own measurements then correct them.
 // An idle trainer cannot be measured, so its slowdown expires.
 
+import { stageOwners } from '@thaw/common/data/shards.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { searchStepOf } from '../core/extraction/head-search.ts';
@@ -47,12 +48,16 @@ export function speedMeter(): SpeedMeter {
   /** Doubles with each change in a stage, so that noisy speeds cannot keep the shards moving. */
   let intervalsNeeded = intervalsMin;
 
-  const judgeSteps = (state: JobState, { members, shardOwners }: Generation, train: TrainWork): Slowdowns | null => {
+  const judgeSteps = (state: JobState, generation: Generation, train: TrainWork): Slowdowns | null => {
+    const { members } = generation;
+    const shardOwners = stageOwners(generation.shardOwners, state.plan.stages[train.stage]?.shards);
     const intervals = members.map(({ incarnation }) => ofSteps.get(incarnation) ?? []);
     if (intervals.some(({ length }) => length < intervalsNeeded)) return null;
     ofSteps.clear();
     const stepSeconds = intervals.map(secondsPerCount);
     const loads = members.map((_, member) => shardOwners.filter((owner) => owner === member).length);
+    // A member without a shard shows no speed.
+    if (loads.includes(0)) return null;
     const shardSeconds = stepSeconds.map((seconds, member) => seconds / (loads[member] as number));
     const { current, balanced } = stepSecondsWith(loads, shardSeconds, shardOwners.length);
     const stepsLeft = train.stageFirstStep + (state.plan.stages[train.stage]?.steps ?? 0) - state.reachedStep;

@@ -5,6 +5,7 @@ import { readManifest } from '@thaw/common/data/manifest-file.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type RangeRecord, type RateRange, rangeRateAt, rangeRecord } from '@thaw/schedule/range-test.ts';
+import { stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
 import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
 import { tensorSetOf } from '@thaw/trainer/collective/announce.ts';
@@ -36,7 +37,7 @@ export async function runRangeTest(subject: RangeSubject, notify: (notice: Notic
   const link = linkOf({ board, record, steps: subject.range.steps, notify });
   const { stages, model, engineClass } = await openStages(context, link, notify);
   const collective = singleMemberCollective();
-  const generation = singleMemberGeneration(context.job.data.shards, 'lr-find');
+  const generation = singleMemberGeneration(context.shards.length, 'lr-find');
   const { layout, bits } = stages.enter(0, { resetOptimizer: false, revision });
   const shards = generation.shardOwners.length;
   await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: tensorSetOf(layout), shards, bits });
@@ -105,7 +106,7 @@ function contextOf({ job, graph, weights, manifest: written, dataRoot, range }: 
     source: weights,
     manifest: { ...manifest, sets: { ...manifest.sets, validation: none } },
     dataRoot,
-    shards: shardTrainSet(manifest, job.data.shards),
+    shards: shardTrainSet(manifest, stageShards(job.data, stage)),
   };
 }
 

@@ -9,6 +9,7 @@ import { defaultEpochs, defaultPreset } from '../schema/train.ts';
 import { boundedHead } from './bounded-head.ts';
 import { fewClipsRate } from './earlier-video-recipe.ts';
 import { fineTuningStage, nerStage } from './fine-tuning-stage.ts';
+import { headShards } from './head-shards.ts';
 import { largeDatasetRules } from './large-dataset.ts';
 import { probeLearningRate, trainsHeadFirst } from './linear-probe.ts';
 import { loraClipping, loraHeadRate, loraStage } from './lora-preset.ts';
@@ -111,6 +112,7 @@ const generalRules: readonly StageRule[] = [
   loraStage,
   loraClipping,
   ...largeDatasetRules,
+  headShards,
   loraHeadRate,
   fewClipsRate,
 ];

@@ -8,7 +8,7 @@ import type { GroupSize, JobState } from '../state/state.ts';
 export interface SizedState extends Pick<JobState, 'isPassOver' | 'firstUnsharedStage' | 'groupSize' | 'cursor'> {
   readonly plan: Pick<
     JobPlan,
-    'trainersMin' | 'trainersMax' | 'shards' | 'chunks' | 'usesAllTrainers' | 'stageSeconds'
+    'trainersMin' | 'trainersMax' | 'shards' | 'chunks' | 'usesAllTrainers' | 'stageSeconds' | 'stages'
   >;
 }
 
@@ -38,8 +38,17 @@ export function hasUnsharedFeatures({ firstUnsharedStage, cursor }: SizedState):
 export function limitedGroup(state: SizedState, available: number): GroupSize | null {
   if (!mayIdle(state)) return null;
   const { groupSize, cursor } = state;
-  const size = groupSize?.stage === cursor.stage ? groupSize : estimatedGroup(state, available);
+  const fastest = groupSize?.stage === cursor.stage ? groupSize : estimatedGroup(state, available);
+  const largest = onePerShard(state);
+  const size = largest && (!fastest || largest.trainers <= fastest.trainers) ? largest : fastest;
   return size && size.trainers < available ? size : null;
+}
+
+/** Null unless the stage has its own number of shards. */
+function onePerShard({ plan, cursor: { stage } }: SizedState): GroupSize | null {
+  const { shards } = plan.stages[stage] ?? {};
+  if (!shards) return null;
+  return { stage, trainers: Math.max(shards, plan.trainersMin), reason: `this stage has ${plural(shards, 'shard')}` };
 }
 
 function estimatedGroup({ plan, cursor: { stage } }: SizedState, available: number): GroupSize | null {

@@ -92,3 +92,14 @@ for (const [what, { trainers, own, exchange = 0, left = 10_000, tried = [] }, ex
     assert.equal(fasterGroup(beats, { min: 1, max: 4, isOneMachine: false }, steps)?.trainers, expected);
   });
 }
+
+for (const [trainersMin, members] of [
+  [1, [0]],
+  [2, [0, 1]],
+] as const) {
+  test(`a stage with one shard trains on ${members.length} of three trainers if trainers.min is ${trainersMin}`, () => {
+    const play = started({ stages: [aStage({ shards: 1 })], stageSeconds: [], trainersMin });
+    play.dispatch({ kind: 'groupMeasured', size: { stage: 0, trainers: 3, reason: 'measured' } });
+    assert.deepEqual([membersOf(play), play.state.preparation], [members, null]);
+  });
+}

@@ -4,6 +4,7 @@
 
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { type EstimatedTimes, epochsOf, type JobPlan, type StagePlan, totalSteps } from '@thaw/job/job-plan.ts';
+import { stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { computeSeconds, extrapolateStep } from '@thaw/schedule/step-time.ts';
 import { dueStages } from '../state/accepted-stages.ts';
 import type { StageRecord } from '../state/stage-record.ts';
@@ -141,9 +142,13 @@ function calibrate(
   const trainersOf = (stage: number) =>
     (stage < stages.length && generation?.members.length) || availableTrainers(state);
   const usual = (stage: number): number =>
-    computeSeconds(times.stages[stage] ?? { shardSeconds: 0 }, plan.shards, trainersOf(stage));
+    computeSeconds(
+      times.stages[stage] ?? { shardSeconds: 0 },
+      stageShards(plan, plan.stages[stage]),
+      trainersOf(stage),
+    );
   const overheadCost = { shardSeconds: times.shardOverheadSeconds ?? 0, fixedSeconds: defaultStepSeconds };
-  const overhead = computeSeconds(overheadCost, plan.shards, trainersOf(0));
+  const overhead = computeSeconds(overheadCost, stageShards(plan, plan.stages[0]), trainersOf(0));
   const ofFeatures = computeSecondsPerRow > 0 && times.rowSeconds ? computeSecondsPerRow / times.rowSeconds : 1;
   const { stage: reference, seconds } = step ?? { stage: 0, seconds: overhead + ofFeatures * usual(0) };
   // A step that mostly computes shows the machine's speed.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { aPlan, aStage, JobDriver, stateOfEpoch } from '../../testing/builders.ts';
+import { aPlan, aStage, incarnationOf, JobDriver, stateOfEpoch } from '../../testing/builders.ts';
 import { checkpointIn, resumeFrom } from '../../testing/stopped-job.ts';
 import { forecast } from '../progress/forecast.ts';
 import { jobProgress } from '../progress/status.ts';
@@ -85,4 +85,18 @@ it('a job that reuses a rolled-back stage trains the fallback, or reuses it too'
 it('no fallback is looked up after a cached stage that was accepted', () => {
   const play = afterHead().runToEnd([8]);
   assert.equal(nextKey(play.state, play.cachedStages()), null);
+});
+
+it('all trainers extract the features of a fallback stage with one shard, which one of them then trains', () => {
+  const play = new JobDriver(aPlan({ stages: [...regular, { ...fallback, shards: 1 }], chunks: 4 })).gather(2);
+  const extractAll = (): void => {
+    const [revision, from] = [play.state.directive?.revision ?? 0, incarnationOf(0)];
+    const extracted = { revision, finished: [0, 1, 2, 3], capacity: 2, room: 'job', features: null, scores: [] };
+    play.dispatch({ kind: 'extracted', from, extracted });
+  };
+  extractAll();
+  while (play.state.stages.length < 3) play.reportAll([5]);
+  assert.deepEqual([play.kind(), play.state.generation?.members.length], ['pass', 2]);
+  extractAll();
+  assert.deepEqual([play.reportAll().work('train').train.stage, play.state.generation?.members.length], [2, 1]);
 });

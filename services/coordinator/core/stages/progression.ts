@@ -149,7 +149,13 @@ function enterStage(state: JobState, now: number, stage: number): Decision {
   const epoch = previous ? state.cursor.epoch + 1 : 0;
   const cursor = { ...state.cursor, stage, epochInStage: 0, epoch, stageFirstStep: firstStep };
   const resetOptimizer = previous !== undefined && plan.optimizerState === 'reset';
-  return trainEpoch({ ...entered, cursor }, now, { restoreDigest, resetOptimizer });
+  const due = plan.isFallback && plan.shards && restoreDigest !== '' ? withPassDue(entered) : entered;
+  return trainEpoch({ ...due, cursor }, now, { restoreDigest, resetOptimizer });
+}
+
+/** A fallback stage lacks most of its features. All trainers extract them, because its shards may have a single owner. */
+function withPassDue({ isPassOver: _, ...state }: JobState): JobState {
+  return state;
 }
 
 /**

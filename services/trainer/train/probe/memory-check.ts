@@ -64,7 +64,7 @@ function runStage(
   const refs = probeSamples(context).slice(0, microBatch);
   const features = new Float32Array(microBatch * windowsOfSample(graph) * program.partition.boundaryFloats);
   const batch = microBatchOf(context, { refs, present: refs.map(() => true), features, microBatch, epoch: 0 });
-  const length = Math.ceil(job.data.shards / job.trainers.replicas);
+  const length = Math.ceil(context.shards.length / job.trainers.replicas);
   const shards = Array.from({ length }, (_, shard) => ({
     shard,
     batch: { ...batch, length: undefined },

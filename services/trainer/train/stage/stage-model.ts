@@ -18,8 +18,8 @@ export interface JobModel {
 /** The engine caches programs by the identity of their graph. */
 const graphsWithoutAdapters = new WeakMap<Graph, Graph>();
 
-/** Sharding hashes every sample's ID, and a job has at most one stage with a limit. */
-const limitedShards = new WeakMap<JobContext['shards'], JobContext['shards']>();
+/** Sharding hashes every sample's ID, so the shards of each stage are kept, by its name. */
+const shardsOfStages = new WeakMap<JobContext['shards'], Map<string, JobContext['shards']>>();
 
 export function stageModel({ context: whole, model }: JobModel, stage: ResolvedStage): JobModel {
   const context = withStageShards(whole, stage);
@@ -29,11 +29,13 @@ export function stageModel({ context: whole, model }: JobModel, stage: ResolvedS
   return { context: { ...context, graph }, model: model.onGraph(graph) };
 }
 
-function withStageShards(context: JobContext, { sampleLimit }: ResolvedStage): JobContext {
-  if (!sampleLimit) return context;
+function withStageShards(context: JobContext, stage: ResolvedStage): JobContext {
   const { manifest, shards: all } = context;
-  const shards = limitedShards.get(all) ?? shardTrainSet(manifest, all.length, sampleLimit.train);
-  limitedShards.set(all, shards);
+  const { name, sampleLimit, shards: count = all.length } = stage;
+  if (!sampleLimit && count === all.length) return context;
+  const known = shardsOfStages.get(all) ?? new Map<string, JobContext['shards']>();
+  const shards = known.get(name) ?? shardTrainSet(manifest, count, sampleLimit?.train);
+  shardsOfStages.set(all, known.set(name, shards));
   return { ...context, shards };
 }
 

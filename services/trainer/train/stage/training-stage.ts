@@ -12,7 +12,7 @@ import type { StateSnapshot, TrainState } from '../state/train-state.ts';
 import type { TrainingStep } from '../step/training-step.ts';
 
 export interface TrainingStage extends Pick<TrainingStep, 'backward' | 'collect' | 'apply' | 'beginRound'> {
-  readonly stage: Pick<ResolvedStage, 'name' | 'learningRate' | 'warmupSteps' | 'curve' | 'localSteps'>;
+  readonly stage: Pick<ResolvedStage, 'name' | 'learningRate' | 'warmupSteps' | 'curve' | 'localSteps' | 'shards'>;
   /** The trainable tensors. */
   readonly layout: TensorLayout;
   readonly statistics: Pick<StageStatistics, 'moved'>;

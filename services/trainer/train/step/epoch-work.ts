@@ -1,5 +1,6 @@
 // The inputs of the training loop, and what it learns from a round.
 
+import { stageOwners } from '@thaw/common/data/shards.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import type { Round } from '@thaw/schedule/rounds.ts';
@@ -25,8 +26,14 @@ export interface Assignment extends Membership {
   readonly directive: Train__Output;
 }
 
-export function ownedShards({ generation, rank }: Pick<Membership, 'generation' | 'rank'>): number[] {
-  return [...generation.shardOwners.keys()].filter((shard) => generation.shardOwners[shard] === rank);
+interface Owner extends Pick<Membership, 'generation' | 'rank'> {
+  readonly runtime?: { readonly stage: Pick<TrainingStage['stage'], 'shards'> };
+}
+
+/** A member's shards in the stage of `runtime`, which may be none. Without a stage, they are shards of the job. */
+export function ownedShards({ generation, rank, runtime }: Owner): number[] {
+  const owners = stageOwners(generation.shardOwners, runtime?.stage.shards);
+  return [...owners.keys()].filter((shard) => owners[shard] === rank);
 }
 
 export interface EpochData {

@@ -80,7 +80,7 @@ function observeLocalStep(work: Observed, round: ObservedRound, { shard, step }:
   // Later rounds keep the last round's values, which cover all shards and the all-reduce.
   if (!isFirst || sums.count === 0) return;
   const stepSeconds = (work.now() - round.started) / 1000 / steps;
-  const batch = (generation.shardOwners.length * sums.count) / (step - first + 1);
+  const batch = ((runtime.stage.shards ?? generation.shardOwners.length) * sums.count) / (step - first + 1);
   link.board.set({
     loss: sums.loss / sums.count,
     accuracy: runtime.hasAccuracy ? sums.metrics.correct / sums.count : Number.NaN,
