@@ -40,6 +40,7 @@ import type { KeptSamples as _thaw_v1_KeptSamples, KeptSamples__Output as _thaw_
 import type { Leaving as _thaw_v1_Leaving, Leaving__Output as _thaw_v1_Leaving__Output } from './thaw/v1/Leaving.ts';
 import type { MemberInfo as _thaw_v1_MemberInfo, MemberInfo__Output as _thaw_v1_MemberInfo__Output } from './thaw/v1/MemberInfo.ts';
 import type { OpenPreprocessingRequest as _thaw_v1_OpenPreprocessingRequest, OpenPreprocessingRequest__Output as _thaw_v1_OpenPreprocessingRequest__Output } from './thaw/v1/OpenPreprocessingRequest.ts';
+import type { Prefetch as _thaw_v1_Prefetch, Prefetch__Output as _thaw_v1_Prefetch__Output } from './thaw/v1/Prefetch.ts';
 import type { Prepare as _thaw_v1_Prepare, Prepare__Output as _thaw_v1_Prepare__Output } from './thaw/v1/Prepare.ts';
 import type { Prepared as _thaw_v1_Prepared, Prepared__Output as _thaw_v1_Prepared__Output } from './thaw/v1/Prepared.ts';
 import type { PreprocessingClient as _thaw_v1_PreprocessingClient, PreprocessingDefinition as _thaw_v1_PreprocessingDefinition } from './thaw/v1/Preprocessing.ts';
@@ -116,6 +117,7 @@ export interface ProtoGrpcType {
       Leaving: MessageTypeDefinition<_thaw_v1_Leaving, _thaw_v1_Leaving__Output>
       MemberInfo: MessageTypeDefinition<_thaw_v1_MemberInfo, _thaw_v1_MemberInfo__Output>
       OpenPreprocessingRequest: MessageTypeDefinition<_thaw_v1_OpenPreprocessingRequest, _thaw_v1_OpenPreprocessingRequest__Output>
+      Prefetch: MessageTypeDefinition<_thaw_v1_Prefetch, _thaw_v1_Prefetch__Output>
       Prepare: MessageTypeDefinition<_thaw_v1_Prepare, _thaw_v1_Prepare__Output>
       Prepared: MessageTypeDefinition<_thaw_v1_Prepared, _thaw_v1_Prepared__Output>
       Preprocessing: SubtypeConstructor<typeof grpc.Client, _thaw_v1_PreprocessingClient> & { service: _thaw_v1_PreprocessingDefinition }

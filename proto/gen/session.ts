@@ -39,6 +39,7 @@ import type { KeptSample as _thaw_v1_KeptSample, KeptSample__Output as _thaw_v1_
 import type { KeptSamples as _thaw_v1_KeptSamples, KeptSamples__Output as _thaw_v1_KeptSamples__Output } from './thaw/v1/KeptSamples.ts';
 import type { Leaving as _thaw_v1_Leaving, Leaving__Output as _thaw_v1_Leaving__Output } from './thaw/v1/Leaving.ts';
 import type { MemberInfo as _thaw_v1_MemberInfo, MemberInfo__Output as _thaw_v1_MemberInfo__Output } from './thaw/v1/MemberInfo.ts';
+import type { Prefetch as _thaw_v1_Prefetch, Prefetch__Output as _thaw_v1_Prefetch__Output } from './thaw/v1/Prefetch.ts';
 import type { Prepare as _thaw_v1_Prepare, Prepare__Output as _thaw_v1_Prepare__Output } from './thaw/v1/Prepare.ts';
 import type { Prepared as _thaw_v1_Prepared, Prepared__Output as _thaw_v1_Prepared__Output } from './thaw/v1/Prepared.ts';
 import type { RankBlocks as _thaw_v1_RankBlocks, RankBlocks__Output as _thaw_v1_RankBlocks__Output } from './thaw/v1/RankBlocks.ts';
@@ -110,6 +111,7 @@ export interface ProtoGrpcType {
       KeptSamples: MessageTypeDefinition<_thaw_v1_KeptSamples, _thaw_v1_KeptSamples__Output>
       Leaving: MessageTypeDefinition<_thaw_v1_Leaving, _thaw_v1_Leaving__Output>
       MemberInfo: MessageTypeDefinition<_thaw_v1_MemberInfo, _thaw_v1_MemberInfo__Output>
+      Prefetch: MessageTypeDefinition<_thaw_v1_Prefetch, _thaw_v1_Prefetch__Output>
       Prepare: MessageTypeDefinition<_thaw_v1_Prepare, _thaw_v1_Prepare__Output>
       Prepared: MessageTypeDefinition<_thaw_v1_Prepared, _thaw_v1_Prepared__Output>
       RankBlocks: MessageTypeDefinition<_thaw_v1_RankBlocks, _thaw_v1_RankBlocks__Output>

@@ -245,6 +245,8 @@ export interface StagePlan {
   readonly localSteps?: number;
   /** Absent if the stage has the job's shards. */
   readonly shards?: number;
+  /** Set if every epoch reads the compact copies, which trainers then fetch during the stage before. */
+  readonly streamsCopies?: true;
   readonly advanceOn: AdvanceRule | null;
   /** The validation metric that decides which epoch of the stage is best. */
   readonly metric: string;

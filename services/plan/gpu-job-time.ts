@@ -133,7 +133,11 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
   const subsets = plan.subset ? Math.floor(steps / plan.subset.everySteps) : 0;
   const otherValidationSeconds =
     (plan.validatesStart ? validationSeconds : 0) + subsets * secondsFor(plan.subset?.samples);
+  // Copies are fetched while the stage before trains, and the rest during the first epoch.
+  const before = plan.streamsCopies && index > 0 ? stageTimes(prepared, index - 1, group)(group.gpus) : null;
   const timeOn = (trainers: number): GpuStageTime => {
+    // A trainer that trains the stage before fetches little.
+    const prefetchSeconds = before && trainers > before.fastest.trainers ? before.seconds - before.featureSeconds : 0;
     const members = { ...group, gpus: trainers };
     const [step, share] = [stepOn(members), largestShare(prepared, trainers, stage)];
     const input = epochInput(prepared, features, members, stage);
@@ -147,7 +151,7 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
     const featureSeconds =
       index > 0 && features.frozenSeconds > 0
         ? share * (1 - input.missShare) * features.frozenSeconds
-        : input.fillSeconds;
+        : Math.max(0, input.fillSeconds - (plan.streamsCopies ? prefetchSeconds + epochSeconds : 0));
     return {
       name: stage.name,
       fastest: { ...step, trainers, stepSeconds },

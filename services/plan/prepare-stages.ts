@@ -6,6 +6,7 @@ import { shardSize } from '@thaw/common/data/shards.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
+import { prefixComputes } from '@thaw/graph/stages/feature-levels.ts';
 import { rankedCount, requireRankable } from '@thaw/graph/stages/ranked.ts';
 import { timeLine, windowsOfSample } from '@thaw/graph/windows.ts';
 import type { RateCheckPlan, StagePlan } from '@thaw/job/job-plan.ts';
@@ -83,7 +84,8 @@ function prepareStage(graph: Graph, job: ResolvedJob, options: StageOptions): Pr
   requireFrozenWindows(graph, stage, partition);
   if (job.trainers.gpus > 0) requireGpuTensors(job.task, graph, { stage, partition, trainable });
   const plan = withSubset(stagePlan(job, stage, { ...options, graph }), stage, { job, graph, ...options });
-  return { stage, plan, trainable, layers, statistics, partition, warnings };
+  const streaming = stage.readsCopies && !prefixComputes(partition) && ({ streamsCopies: true } as const);
+  return { stage, plan: { ...plan, ...streaming }, trainable, layers, statistics, partition, warnings };
 }
 
 /** Rejects training a windowed backbone, because every step would have to run it on all windows of a sample. */

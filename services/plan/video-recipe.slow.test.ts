@@ -5,16 +5,18 @@ import { rename } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Graph } from '@thaw/graph/graph.ts';
+import { hasPretrainedPrefix, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { chosenModel } from '@thaw/job/chosen-model.ts';
 import { videoRules } from '@thaw/job/rules/video-recipe.ts';
 import { writeDeepClipModel } from '../../test/support/fixtures/clip-models.ts';
 import { writeFlashClips } from '../../test/support/fixtures/flash-clips.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
-import { gpuJobTime } from './gpu-job-time.ts';
+import { gpuJobTime, stageTimes } from './gpu-job-time.ts';
 import { sampleWork } from './gpu-pass-time.ts';
 import { defaultHardware, type Placement } from './gpu-step-time.ts';
+import { withMergedShards } from './head-batches.ts';
 import { prepareJob } from './prepare-job.ts';
-import type { PreparedJob } from './prepared-job.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { preprocessingPods } from './preprocessing-pods.ts';
 
 const folder = await temporaryFolder({ after });
@@ -113,7 +115,7 @@ it("a head stage on a part of the clips has that part's steps, validation and es
   const [{ job, plan }, { plan: whole }] = [await prepare(20_000, ...part), await prepare(20_000)];
   const [head, lora, fallback] = plan.stages;
   assert.deepEqual([head?.sampleLimit?.train, head?.sampleLimit?.validation, plan.samples.train], [2000, 8, 20_000]);
-  const batch = job.data.shards * Number(job.stages[0]?.microBatch);
+  const batch = Number(job.stages[0]?.shards) * Number(job.stages[0]?.microBatch);
   assert.deepEqual(
     [head?.stepsPerEpoch, fallback?.stepsPerEpoch],
     [2000, 20_000].map((clips) => Math.ceil(clips / batch)),
@@ -125,6 +127,51 @@ it("a head stage on a part of the clips has that part's steps, validation and es
   );
   const [partSeconds = 0, , allSeconds = 0] = plan.usualTimes?.stages.map(({ passSeconds }) => passSeconds) ?? [];
   assert.equal(Math.round((allSeconds / partSeconds) * 2008), plan.samples.train + plan.samples.validation);
+});
+
+it('the head stages of a large job take their batch in as few shards as fit', async () => {
+  const batchesOf = ({ job }: PreparedJob) => job.stages.map(({ shards, microBatch }) => [shards, microBatch]);
+  const merged = await prepare(20_000, 'train.schedule.preset=lp-lora', 'train.schedule.headSamples=2000');
+  const [earlier, own] = [await prepare(20_000, 'defaults=6'), await prepare(20_000, 'train.microBatch=4')];
+  const [head, lora] = earlier.job.stages.map(({ microBatch }) => microBatch) as [number, number];
+  assert.deepEqual(batchesOf(merged), [
+    [1, 16 * head],
+    [undefined, lora],
+    [1, 16 * head],
+  ]);
+  assert.deepEqual(
+    [batchesOf(earlier)[0], batchesOf(own)[0]],
+    [
+      [undefined, head],
+      [16, 4],
+    ],
+  );
+  assert.ok(hasPretrainedPrefix(widestCuts(merged.graph, merged.job.stages), 2), 'a pass can serve the fallback');
+  const probe = await prepare(20_000, 'train.schedule.preset=linear-probe');
+  assert.deepEqual(batchesOf(probe), [[1, 16 * head]]);
+  const planned = probe.stages[0] as PreparedStage;
+  const shardsWith = (boundaryFloats: number) =>
+    withMergedShards(probe, {
+      ...planned,
+      stage: { ...planned.stage, shards: 16, microBatch: 16 },
+      partition: { ...planned.partition, boundaryFloats },
+    }).shards;
+  // 20,000 rows of 2 MB exceed one disk, and 256 rows of 128 MB exceed the memory of any number of shards.
+  assert.deepEqual([2 ** 16, 1e6, 2 ** 25].map(shardsWith), [1, 2, 16]);
+  assert.deepEqual(withMergedShards(probe, planned), planned.stage);
+});
+
+it('the LoRA stage waits only for the copies that arrive neither before nor during its first epoch', async () => {
+  const prepared = await prepare(20_000, 'trainers.gpus=1');
+  const stageOn = (linkBitsPerSecond: number) => {
+    const hardware = { ...defaultHardware, topology: { ...defaultHardware.topology, linkBitsPerSecond } };
+    return stageTimes(prepared, 1, { ...hardware, gpus: 8, placement: 'nodes', work: sampleWork(prepared, hardware) })(
+      8,
+    );
+  };
+  const [fast, slow] = [stageOn(1e9), stageOn(1e5)];
+  assert.deepEqual([fast.input.fillSeconds > 0, fast.featureSeconds], [true, 0]);
+  assert.ok(slow.featureSeconds > 0 && slow.featureSeconds < slow.input.fillSeconds);
 });
 
 it('no rule changes a value that another rule of the recipe has set', async () => {

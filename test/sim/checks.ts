@@ -4,6 +4,7 @@
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
+import type { Prefetch__Output } from '@thaw/proto/gen/thaw/v1/Prefetch.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import { stageShards } from '@thaw/schedule/resolved-stage.ts';
 import type { Round } from '@thaw/schedule/rounds.ts';
@@ -68,6 +69,15 @@ export class Checks {
       `${name} still skips sample ${index}, which is readable`,
     );
     this.skippedEpochs.set(index, (this.skippedEpochs.get(index) ?? new Set<number>()).add(epoch));
+  }
+
+  /** A trainer prefetches only for a stage that streams copies, and only once the shared store has the copies. */
+  prefetching(trainer: TrainerProcess, { stage, rank, shardOwners }: Prefetch__Output): void {
+    const { name, directive } = trainer;
+    this.#world.journal.note(name, `prefetches for stage ${stage}`);
+    expect(this.#world.scenario.plan.stages[stage]?.streamsCopies === true, `${name} prefetches for stage ${stage}`);
+    expect(shardOwners.includes(rank), `${name} prefetches without a shard in directive ${directive?.revision}`);
+    this.training(trainer);
   }
 
   /** All shared features must exist before training starts. */

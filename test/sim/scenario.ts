@@ -131,7 +131,9 @@ export function scenarioOf(seed: number): Scenario {
   };
   const paced = chance.happens(0.2) ? withLongSteps(drawn) : drawn;
   return withPolicyFaults(
-    withBadNodes(withIdling(withMesh(withSharing(withOwnShards(withFallback(withRestarts(withSubsets(paced)))))))),
+    withBadNodes(
+      withIdling(withMesh(withSharing(withCopies(withOwnShards(withFallback(withRestarts(withSubsets(paced)))))))),
+    ),
   );
 }
 
@@ -179,6 +181,15 @@ function withOwnShards(drawn: Scenario): Scenario {
   if (!chance.happens(0.3)) return drawn;
   const stages = drawn.plan.stages.map((stage, index) =>
     index === 0 || stage.isFallback ? { ...stage, shards: chance.between(1, drawn.plan.shards) } : stage,
+  );
+  return { ...drawn, plan: { ...drawn.plan, stages } };
+}
+
+/** Makes the second stage stream compact copies, so that its shard owners are planned during the first. */
+function withCopies(drawn: Scenario): Scenario {
+  if (!seededRandom(drawn.seed, 'copies').happens(0.4)) return drawn;
+  const stages = drawn.plan.stages.map(
+    (stage, index): StagePlan => (index === 1 ? { ...stage, streamsCopies: true } : stage),
   );
   return { ...drawn, plan: { ...drawn.plan, stages } };
 }

@@ -41,6 +41,7 @@ export function simulatedWorkload(rank: TrainerProcess): Workload {
       await open(wholeModel.layout);
       return rankBlocks(rank, membership);
     },
+    prefetch: { start: (plan) => world.checks.prefetching(rank, plan), stopUnless: () => undefined },
     forgetBadSamples: () => undefined,
     featureWork: () => ({}),
   };

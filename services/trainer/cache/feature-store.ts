@@ -33,6 +33,12 @@ export type SharedRoom = 'job' | 'stage' | 'none';
 /** `shared` is on another machine. */
 export type Tier = 'memory' | 'disk' | 'shared';
 
+export interface PrefetchControl {
+  readonly signal: AbortSignal;
+  /** Is awaited between two batches, with the duration of the first. */
+  pause(milliseconds: number): Promise<void>;
+}
+
 const copyBytesMax = 32 * 2 ** 20;
 const copyRowsMax = 4096;
 
@@ -45,6 +51,8 @@ export class FeatureStore {
   #retained: readonly Level[] = [];
   /** The rows that the background copy has not reached yet. */
   #uncopied: SampleRef[] = [];
+  /** The reads from another machine that the caller waits for. Background copies leave the link to them. */
+  readonly #awaitedReads = new Set<Promise<unknown>>();
 
   constructor(parts: StoreTiers) {
     this.memory = parts.memory;
@@ -68,7 +76,21 @@ export class FeatureStore {
   }
 
   /** Reads rows in the order of `refs`, and copies them to the other tiers. A missing or corrupt row is undefined. */
-  async read(level: Level, refs: readonly SampleRef[]): Promise<(Row | undefined)[]> {
+  read(level: Level, refs: readonly SampleRef[]): Promise<(Row | undefined)[]> {
+    const isRemote = this.hasOwnDisk && refs.some((ref) => this.tierOf(level, ref) === 'shared');
+    const rows = this.#read(level, refs);
+    if (!isRemote) return rows;
+    this.#awaitedReads.add(rows);
+    return rows.finally(() => this.#awaitedReads.delete(rows));
+  }
+
+  /** Whether this machine's disk can cache the rows of a store on another one. */
+  get hasOwnDisk(): boolean {
+    const { local, shared, isSharedLocal } = this.#parts;
+    return local !== undefined && shared !== undefined && !isSharedLocal;
+  }
+
+  async #read(level: Level, refs: readonly SampleRef[]): Promise<(Row | undefined)[]> {
     const found = refs.map((ref) => ({ ref, row: this.memory.get(level, ref) }));
     /** All tiers start at once, because the caller may block this thread before the nearest one answers. */
     const readFrom = async ([tier, ...farther]: readonly PackTier[], wanted: typeof found): Promise<void> => {
@@ -105,8 +127,8 @@ export class FeatureStore {
 
   /** Removes a batch from the front of `refs`, and copies its cached rows to every tier that has admitted them. */
   async copySome(level: Level, refs: SampleRef[]): Promise<void> {
-    const batch = refs.splice(0, Math.max(1, Math.min(copyRowsMax, Math.floor(copyBytesMax / level.rowBytes))));
-    const rows = await this.read(level, batch);
+    const batch = takeBatch(level, refs);
+    const rows = await this.#read(level, batch);
     this.write(
       level,
       batch.flatMap((ref, i) => (rows[i] ? [[ref, rows[i]] as const] : [])),
@@ -119,9 +141,48 @@ export class FeatureStore {
     const left = [...refs];
     this.#uncopied = left;
     const copy = async (): Promise<void> => {
-      while (this.#uncopied === left && left.length > 0) await this.copySome(level, left);
+      while (left.length > 0) {
+        await this.#yieldToReads();
+        if (this.#uncopied !== left) return;
+        await this.copySome(level, left);
+      }
     };
     copy().catch(() => undefined);
+  }
+
+  /**
+   * Copies shared rows to this machine's disk, the first ones as far as it has room. It evicts no retained level, and ends
+   * incomplete if reserve() or retain() withdraws the room. Rejects once the signal is aborted.
+   */
+  async prefetch(level: Level, refs: readonly SampleRef[], { signal, pause }: PrefetchControl) {
+    const { local, shared } = this.#parts;
+    if (!local || !shared || !this.hasOwnDisk) return { fetched: 0, isComplete: true };
+    signal.throwIfAborted();
+    const stored = refs.flatMap((ref) => {
+      const location = shared.indexOf(level).find(this.keyOf(ref));
+      return location ? [{ ref, location }] : [];
+    });
+    const samples = stored.map(({ ref }) => this.keyOf(ref));
+    await local.reserve([{ level, samples, isAdditional: true }], this.#retained);
+    const isAdmitted = (ref: SampleRef): boolean => local.admits(level, this.keyOf(ref));
+    const wanted = stored
+      .filter(({ ref }) => isAdmitted(ref))
+      .sort((a, b) => compareLocations(a.location, b.location))
+      .map(({ ref }) => ref);
+    for (const left = [...wanted]; left.length > 0; ) {
+      await this.#yieldToReads();
+      signal.throwIfAborted();
+      const started = performance.now();
+      await this.copySome(level, takeBatch(level, left).filter(isAdmitted));
+      if (left.length > 0) await pause(performance.now() - started);
+    }
+    await local.flush();
+    const fetched = wanted.filter((ref) => local.has(level, this.keyOf(ref))).length;
+    return { fetched, isComplete: fetched === wanted.length || local.isRefusing || wanted.some(isAdmitted) };
+  }
+
+  async #yieldToReads(): Promise<void> {
+    while (this.#awaitedReads.size > 0) await Promise.allSettled(this.#awaitedReads);
   }
 
   /**
@@ -221,4 +282,8 @@ export class FeatureStore {
     }
     return local.reserve(ordered);
   }
+}
+
+function takeBatch({ rowBytes }: Level, refs: SampleRef[]): SampleRef[] {
+  return refs.splice(0, Math.max(1, Math.min(copyRowsMax, Math.floor(copyBytesMax / rowBytes))));
 }

@@ -50,6 +50,7 @@ export interface JobParts extends Pick<ExtractorWork, 'runToken' | 'blocksAhead'
   readonly counts: FeatureCounts;
   readonly collective: Collective;
   readonly baselines: BaselineCache;
+  readonly prefetch: Workload['prefetch'];
 }
 
 export function jobWorkload(parts: JobParts): Workload {
@@ -86,6 +87,7 @@ export function jobWorkload(parts: JobParts): Workload {
     },
     evaluate: (work, membership) => evaluate({ ...parts, latest }, work, membership, nextEpochs.get(stages.entered())),
     rankBlocks: (membership, open) => measureBlocks({ ...parts, ...membership, owned: ownedShards(membership), open }),
+    prefetch: parts.prefetch,
     forgetBadSamples: () => parts.store.memory.dropBadRows(),
     featureWork() {
       if (parts.counts.misses > 0) forgetFill(stages.entered());

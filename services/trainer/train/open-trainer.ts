@@ -27,6 +27,7 @@ import { jobWorkload } from './job-workload.ts';
 import { checkGpuMemory } from './probe/memory-check.ts';
 import { runProbe } from './probe/probe.ts';
 import { checkRuntime } from './probe/runtime-check.ts';
+import { copyPrefetch } from './stage/copy-prefetch.ts';
 import { fetchJob, type JobContext } from './stage/job-context.ts';
 import { type LoadedModel, openJobEngine, openJobLoader } from './stage/load-job-model.ts';
 import { stageFeatures } from './stage/stage-features.ts';
@@ -94,7 +95,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const origin = originOf(adoptsCheck ? welcome.checkDigests : [probe.digest, runtimeDigest], cache);
   unchecked.endChecks();
   const checked = { ...loaded, loadBlock: skipped.reloading(loaded.loadBlock) };
-  const { features, store, counts } = openFeatures(link, checked, {
+  const { features, store, counts, prefetch } = openFeatures(link, checked, {
     ...options,
     context,
     origin,
@@ -129,6 +130,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
       counts,
       collective,
       baselines,
+      prefetch,
     }),
     collective,
     stateCollective,
@@ -187,6 +189,7 @@ function openFeatures(
   return {
     store,
     counts,
+    prefetch: copyPrefetch({ ...loaded, context, store, counts, board, blockSize: blockSizeOf(context.graph), log }),
     features: stageFeatures({ ...loaded, context, engineClass, store, counts, board, wait, ...samples, log }),
   };
 }

@@ -13,6 +13,7 @@ import type { BestEpoch as _thaw_v1_BestEpoch, BestEpoch__Output as _thaw_v1_Bes
 import type { Extract as _thaw_v1_Extract, Extract__Output as _thaw_v1_Extract__Output } from '../../thaw/v1/Extract.ts';
 import type { HeadCandidate as _thaw_v1_HeadCandidate, HeadCandidate__Output as _thaw_v1_HeadCandidate__Output } from '../../thaw/v1/HeadCandidate.ts';
 import type { SkippedSamples as _thaw_v1_SkippedSamples, SkippedSamples__Output as _thaw_v1_SkippedSamples__Output } from '../../thaw/v1/SkippedSamples.ts';
+import type { Prefetch as _thaw_v1_Prefetch, Prefetch__Output as _thaw_v1_Prefetch__Output } from '../../thaw/v1/Prefetch.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Directive {
@@ -32,9 +33,11 @@ export interface Directive {
   'extract'?: (_thaw_v1_Extract | null);
   'head'?: (_thaw_v1_HeadCandidate | null);
   'skipped'?: (_thaw_v1_SkippedSamples | null);
+  'prefetch'?: (_thaw_v1_Prefetch | null);
   'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare"|"extract";
   '_head'?: "head";
   '_skipped'?: "skipped";
+  '_prefetch'?: "prefetch";
 }
 
 export interface Directive__Output {
@@ -54,7 +57,9 @@ export interface Directive__Output {
   'extract'?: (_thaw_v1_Extract__Output | null);
   'head'?: (_thaw_v1_HeadCandidate__Output | null);
   'skipped'?: (_thaw_v1_SkippedSamples__Output | null);
+  'prefetch'?: (_thaw_v1_Prefetch__Output | null);
   'work'?: "wait"|"train"|"evaluate"|"store"|"finish"|"rankBlocks"|"halt"|"prepare"|"extract";
   '_head'?: "head";
   '_skipped'?: "skipped";
+  '_prefetch'?: "prefetch";
 }

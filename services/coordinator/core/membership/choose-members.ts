@@ -15,7 +15,7 @@ export const { compare: compareNumbered } = new Intl.Collator('en', { numeric: t
 
 type MembershipState = SizedState &
   Pick<JobState, 'members' | 'generation' | 'directive' | 'preparation' | 'wanted' | 'stopping' | 'suspended'> &
-  Pick<JobState, 'stages' | 'bestHolders'>;
+  Pick<JobState, 'stages' | 'bestHolders' | 'prefetch' | 'reachedStep'>;
 
 /** The members that should train now, sorted by incarnation like a generation. */
 export function chosenMembers(state: MembershipState): readonly Member[] {
@@ -114,6 +114,10 @@ function mayJoin(state: MembershipState): boolean {
   const staying = stayingMembers(state);
   if (directive === null || isPassDue(state) || staying.length < plan.trainersMin) return true;
   if (directive.work.kind === 'train' && staying.some((member) => !holdsState(state, member))) return false;
+  // Otherwise, the few trainers of the stage before would validate the initial model alone, and fetch all copies.
+  const isPlannedStart =
+    state.prefetch?.stage === state.cursor.stage && state.reachedStep < state.cursor.stageFirstStep;
+  if (isPlannedStart && directive.work.kind === 'train') return true;
   return joiningMembers(state).every(({ incarnation }) => isListed(preparation?.prepared, incarnation));
 }
 

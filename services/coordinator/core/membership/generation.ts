@@ -5,14 +5,15 @@ import type { Generation, Member } from '../state/member.ts';
 import type { JobState } from '../state/state.ts';
 import { assignShards } from './assignment.ts';
 
-/** Forms the next generation from these members, moving as few shards as possible. */
+/** Forms the next generation from these members, moving as few shards as possible from their current or planned owners. */
 export function formGeneration(
   { isUnbalanced: _, ...state }: JobState,
   members: readonly Member[],
   firstStep: number,
 ): JobState {
   const before = state.generation;
-  const previousOwners = before?.shardOwners.map((owner) => before.members[owner]?.incarnation ?? '') ?? null;
+  const base = state.prefetch ?? before;
+  const previousOwners = base?.shardOwners.map((owner) => base.members[owner]?.incarnation ?? '') ?? null;
   const incarnations = members.map(({ incarnation }) => incarnation);
   // In the extraction pass there may be more members than shards.
   const owners = assignShards(

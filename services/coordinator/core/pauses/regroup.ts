@@ -15,6 +15,7 @@ import {
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { usableTrainers } from '../membership/group-size.ts';
 import { withoutMember } from '../membership/members.ts';
+import { withPrefetch } from '../membership/prefetch.ts';
 import { reissueWork, startTraining } from '../stages/progression.ts';
 import { unstoredBestEpoch } from '../state/best-epoch.ts';
 import { record } from '../state/event-log.ts';
@@ -34,7 +35,9 @@ export function reconcileMembers(before: JobState, decision: Decision, now: numb
   if (isDone(state)) return decision;
   const released = followedBy(decision, (given) => releaseSurplus(checkpointIfAllLeave(given), now));
   const checked = followedBy(regrouped(before, released, now), (given) => reconcileBestHolders(given, now));
-  return followedBy(followedBy(checked, reconcileCacheWarmup), (given) => reconcileIdle(given, now));
+  const planned = { ...checked, state: withPrefetch(checked.state, before) };
+  const isReplanned = planned.state.prefetch !== before.prefetch;
+  return followedBy(followedBy(planned, reconcileCacheWarmup), (given) => reconcileIdle(given, now, isReplanned));
 }
 
 /** Forgets the holders of the best epoch that no longer train, and rolls back if its only copies are gone with them. */
@@ -136,15 +139,17 @@ function startIfReady(state: JobState, now: number, reason: string): Decision {
 /**
  * Idle trainers are ready and wanted, but would slow the current stage down. They drop their training state, and join
  * again like new trainers. Issues, replaces or clears `state.idle`, the directive that tells idle trainers to wait.
+ * `isReplanned` issues it again, because it also names the copies that they fetch.
  */
-function reconcileIdle(state: JobState, now: number): Decision {
+function reconcileIdle(state: JobState, now: number, isReplanned: boolean): Decision {
   const { idle: before, ...others } = state;
   const { members, reason } = idleMembers(state);
   const to = members.map(({ incarnation }) => incarnation);
-  if (to.join() === (before?.members.join() ?? '')) return { state, effects: [] };
+  const isSame = to.join() === (before?.members.join() ?? '');
+  if (isSame && (!isReplanned || !before)) return { state, effects: [] };
   if (to.length === 0) return { state: others, effects: [] };
   const revision = state.directivesIssued + 1;
   const directed: JobState = { ...others, directivesIssued: revision, idle: { revision, members: to, reason } };
   const entry = { kind: 'trainersIdle', trainers: members.map(({ name }) => name), reason } as const;
-  return { state: record(directed, now, entry), effects: [{ kind: 'direct', to }] };
+  return { state: isSame ? directed : record(directed, now, entry), effects: [{ kind: 'direct', to }] };
 }

@@ -75,6 +75,8 @@ export interface JobState {
   readonly preparation: Preparation | null;
   /** The directive of the idle trainers, by incarnation. Absent if there are none. */
   readonly idle?: { readonly revision: number; readonly members: readonly string[]; readonly reason: string };
+  /** The planned shard owners of a stage that streams compact copies, until its trainers have joined it. */
+  readonly prefetch?: { readonly stage: number } & Pick<Generation, 'members' | 'shardOwners'>;
   /** The latest group size that was chosen by measurement. */
   readonly groupSize?: GroupSize;
   /** The unfinished chunks of the extraction pass, while it runs. */

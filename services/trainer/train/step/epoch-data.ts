@@ -128,13 +128,21 @@ function cachesOnlyCopies({ runtime: { stage, program } }: FillWork): boolean {
 
 /** The validation samples that this member will evaluate, unless the membership changes first. */
 function validationRefs({ context, runtime, generation, rank }: FillWork, samplesMax?: number): SampleRef[] {
+  return validationRefsOf(context, { ...generation, rank }, samplesMax ?? runtime.stage.sampleLimit?.validation);
+}
+
+export function validationRefsOf(
+  context: JobContext,
+  { rank, shardOwners }: { readonly rank: number; readonly shardOwners: readonly number[] },
+  samplesMax?: number,
+): SampleRef[] {
   const [all, blockSize] = [context.manifest.sets.validation.ids.length, blockSizeOf(context.graph)];
-  const samples = Math.min(all, samplesMax ?? runtime.stage.sampleLimit?.validation ?? all);
+  const samples = Math.min(all, samplesMax ?? all);
   const parts = spreadOver(
     all,
     evaluationParts(samples, blockSize, evaluationPartCount(samples, blockSize, context.job)),
   );
-  const owned = partsOwnedBy(rank, assignParts(parts.length, generation.shardOwners), parts);
+  const owned = partsOwnedBy(rank, assignParts(parts.length, shardOwners), parts);
   return [...owned.values()].flat().map((index) => ({ set: 'validation', index, view: 0 }));
 }
 
