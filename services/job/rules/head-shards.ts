@@ -8,11 +8,12 @@ import { eachStage, type StageRule } from './stage-draft.ts';
 export const headShards: StageRule = {
   name: 'head-shards',
   since: 7,
-  when: '`more-shards` applies to a video job with `linear-probe` or `lp-lora`',
+  when: '`more-shards` applies to a video job with a preset',
   sets: 'a number of shards for the head stages alone',
   why: "A head's batch must not depend on the shards that LoRA needs.",
   apply: eachStage(({ select }, { spec, preset, shards }) => {
-    const isHead = preset === 'linear-probe' && select.every((pattern) => pattern.startsWith('head/'));
+    // All presets get the same head stage, so that one job can reuse another's.
+    const isHead = preset !== undefined && select.every((pattern) => pattern.startsWith('head/'));
     return isHead && hasClips(spec) && shards > baseShards(spec.data) ? { shards } : null;
   }),
 };
