@@ -244,6 +244,10 @@ export interface StagePlan {
   /** Steps per all-reduce; absent if it is 1. */
   readonly localSteps?: number;
   readonly overlapsSteps?: true;
+  /** Absent if the stage has the job's shards. */
+  readonly shards?: number;
+  /** Set if every epoch reads the compact copies, which trainers then fetch during the stage before. */
+  readonly streamsCopies?: true;
   readonly advanceOn: AdvanceRule | null;
   /** The validation metric that decides which epoch of the stage is best. */
   readonly metric: string;

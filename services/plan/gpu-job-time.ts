@@ -7,7 +7,7 @@ import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import { compiledCosts, jobCosts } from '@thaw/schedule/cost-constants.ts';
-import { regularStages, stageSamples } from '@thaw/schedule/resolved-stage.ts';
+import { regularStages, stageSamples, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
 import type { StepTime } from '@thaw/schedule/step-time.ts';
@@ -133,10 +133,14 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
   const subsets = plan.subset ? Math.floor(steps / plan.subset.everySteps) : 0;
   const otherValidationSeconds =
     (plan.validatesStart ? validationSeconds : 0) + subsets * secondsFor(plan.subset?.samples);
+  // Copies are fetched while the stage before trains, and the rest during the first epoch.
+  const before = plan.streamsCopies && index > 0 ? stageTimes(prepared, index - 1, group)(group.gpus) : null;
   const timeOn = (trainers: number): GpuStageTime => {
+    // A trainer that trains the stage before fetches little.
+    const prefetchSeconds = before && trainers > before.fastest.trainers ? before.seconds - before.featureSeconds : 0;
     const members = { ...group, gpus: trainers };
-    const [step, share] = [stepOn(members), largestShare(prepared, trainers)];
-    const input = epochInput(prepared, features, members);
+    const [step, share] = [stepOn(members), largestShare(prepared, trainers, stage)];
+    const input = epochInput(prepared, features, members, stage);
     const { recomputation, download, decoding, cache } = input.seconds;
     const epochEndSeconds = validationSeconds / trainers + jobCosts.epochEndSeconds;
     const trainingSeconds = plan.stepsPerEpoch * step.stepSeconds + epochEndSeconds;
@@ -147,7 +151,7 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
     const featureSeconds =
       index > 0 && features.frozenSeconds > 0
         ? share * (1 - input.missShare) * features.frozenSeconds
-        : input.fillSeconds;
+        : Math.max(0, input.fillSeconds - (plan.streamsCopies ? prefetchSeconds + epochSeconds : 0));
     return {
       name: stage.name,
       fastest: { ...step, trainers, stepSeconds },
@@ -168,7 +172,9 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
         stageEndSecondsOf(planned),
     };
   };
-  const choices = Array.from({ length: Math.min(group.gpus, prepared.job.data.shards) }, (_, i) => timeOn(i + 1));
+  const choices = Array.from({ length: Math.min(group.gpus, stageShards(prepared.job.data, stage)) }, (_, i) =>
+    timeOn(i + 1),
+  );
   return (gpus) => {
     const best = fastest(choices.slice(0, gpus));
     if (index > 0) return best;

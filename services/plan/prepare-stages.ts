@@ -6,6 +6,7 @@ import { shardSize } from '@thaw/common/data/shards.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
+import { prefixComputes } from '@thaw/graph/stages/feature-levels.ts';
 import { rankedCount, requireRankable } from '@thaw/graph/stages/ranked.ts';
 import { timeLine, windowsOfSample } from '@thaw/graph/windows.ts';
 import type { RateCheckPlan, StagePlan } from '@thaw/job/job-plan.ts';
@@ -14,7 +15,7 @@ import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { RuleContext } from '@thaw/job/rules/rule.ts';
 import { applyRules } from '@thaw/job/rules/rule.ts';
 import { epochSettingsDigest, stageSettingsDigest } from '@thaw/job/settings-digests.ts';
-import { type ResolvedStage, regularStages, stageSamples } from '@thaw/schedule/resolved-stage.ts';
+import { type ResolvedStage, regularStages, stageSamples, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf, roundsPerEpoch } from '@thaw/schedule/rounds.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/schedule/steps.ts';
 import { checkStatistics } from './check-statistics.ts';
@@ -76,14 +77,15 @@ function prepareStage(graph: Graph, job: ResolvedJob, options: StageOptions): Pr
     stage,
     statistics,
     tensors: trainable.length,
-    shards: job.data.shards,
+    shards: stageShards(job.data, stage),
     trainSamples: stageSamples(sampleCounts(options.manifest), stage).train,
     views: job.data.views,
   });
   requireFrozenWindows(graph, stage, partition);
   if (job.trainers.gpus > 0) requireGpuTensors(job.task, graph, { stage, partition, trainable });
   const plan = withSubset(stagePlan(job, stage, { ...options, graph }), stage, { job, graph, ...options });
-  return { stage, plan, trainable, layers, statistics, partition, warnings };
+  const streaming = stage.readsCopies && !prefixComputes(partition) && ({ streamsCopies: true } as const);
+  return { stage, plan: { ...plan, ...streaming }, trainable, layers, statistics, partition, warnings };
 }
 
 /** Rejects training a windowed backbone, because every step would have to run it on all windows of a sample. */
@@ -118,7 +120,7 @@ function stagePlan(
   const { data, output, stages } = job;
   const { train, validation } = stageSamples(sampleCounts(manifest), stage);
   const validationParts = evaluationPartCount(validation, blockSizeOf(graph), job);
-  const largestShard = shardSize(train, data.shards, 0);
+  const largestShard = shardSize(train, stageShards(data, stage), 0);
   const perEpoch = stepsPerEpoch([largestShard], stage.microBatch);
   const { name, advanceOn, optimizerState, onEnter, onWorse } = stage;
   const ranked = rankedCount(stage.select);
@@ -134,6 +136,7 @@ function stagePlan(
     steps: stageStepsMax(stage, perEpoch),
     ...(stage.localSteps && { localSteps: stage.localSteps }),
     ...(stage.overlapsSteps && { overlapsSteps: true }),
+    ...(stage.shards && { shards: stage.shards }),
     advanceOn,
     metric,
     optimizerState,

@@ -103,7 +103,13 @@ export class ModelState implements TrainedStages {
 
   #openStage(index: number, reset: boolean): TrainingStage {
     const { plan, optimizers, localSteps } = this.#scenario;
-    const { name, stepsPerEpoch, steps, overlapsSteps } = plan.stages[index] as Scenario['plan']['stages'][number];
+    const {
+      name,
+      stepsPerEpoch,
+      steps,
+      overlapsSteps,
+      shards = plan.shards,
+    } = plan.stages[index] as Scenario['plan']['stages'][number];
     const tensors = stageTensors(index);
     const { layout, specs } = tensors;
     const rule: UpdateRule = {
@@ -132,8 +138,8 @@ export class ModelState implements TrainedStages {
       },
       state: this.#state,
       rule,
-      shards: plan.shards,
-      statistics: { layout: noStatistics, samplesMax: plan.shards, contributionsMax: plan.shards },
+      shards,
+      statistics: { layout: noStatistics, samplesMax: shards, contributionsMax: shards },
     });
     return {
       ...step,
@@ -148,6 +154,7 @@ export class ModelState implements TrainedStages {
       beginOverlap: () => observingUpdates(this.#delayed(step.beginOverlap()), () => this.#changes++),
       stage: {
         name,
+        shards,
         learningRate: 0.01,
         warmupSteps: 2,
         curve: 'linear',

@@ -23,6 +23,8 @@ const purposes = {
   restarts: 17,
   fallback: 18,
   overlap: 19,
+  shards: 28,
+  copies: 29,
 } as const;
 
 export type Purpose = keyof typeof purposes;

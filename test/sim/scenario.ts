@@ -131,7 +131,11 @@ export function scenarioOf(seed: number): Scenario {
   };
   const paced = chance.happens(0.2) ? withLongSteps(drawn) : drawn;
   return withPolicyFaults(
-    withBadNodes(withIdling(withMesh(withSharing(withFallback(withRestarts(withSubsets(withOverlap(paced)))))))),
+    withBadNodes(
+      withIdling(
+        withMesh(withSharing(withCopies(withOwnShards(withFallback(withRestarts(withSubsets(withOverlap(paced)))))))),
+      ),
+    ),
   );
 }
 
@@ -178,6 +182,25 @@ function withOverlap(drawn: Scenario): Scenario {
   const stages = drawn.plan.stages.map(
     (stage, index): StagePlan =>
       chance.happens(0.4) && drawn.localSteps[index] === 1 ? { ...stage, overlapsSteps: true } : stage,
+  );
+  return { ...drawn, plan: { ...drawn.plan, stages } };
+}
+
+/** Gives the first stage and a fallback stage their own shards, which may be fewer than the trainers. */
+function withOwnShards(drawn: Scenario): Scenario {
+  const chance = seededRandom(drawn.seed, 'shards');
+  if (!chance.happens(0.3)) return drawn;
+  const stages = drawn.plan.stages.map((stage, index) =>
+    index === 0 || stage.isFallback ? { ...stage, shards: chance.between(1, drawn.plan.shards) } : stage,
+  );
+  return { ...drawn, plan: { ...drawn.plan, stages } };
+}
+
+/** Makes the second stage stream compact copies, so that its shard owners are planned during the first. */
+function withCopies(drawn: Scenario): Scenario {
+  if (!seededRandom(drawn.seed, 'copies').happens(0.4)) return drawn;
+  const stages = drawn.plan.stages.map(
+    (stage, index): StagePlan => (index === 1 ? { ...stage, streamsCopies: true } : stage),
   );
   return { ...drawn, plan: { ...drawn.plan, stages } };
 }

@@ -44,6 +44,6 @@ export function overlapsSteps({ spec, shards, microBatchMax = microBatch }: Over
 }
 
 /** The shards that determine a head's batch size, which `video-shards` leaves as it is. */
-export function headShards(facts: OverlapFacts): number {
+export function undividedShards(facts: OverlapFacts): number {
   return overlapsSteps(facts) && facts.spec.data.shards === undefined ? facts.shards / shardFactor : facts.shards;
 }

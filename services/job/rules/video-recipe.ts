@@ -21,7 +21,7 @@ import { hasClips } from './input-rules.ts';
 import { adapterRounds, epochSteps } from './large-dataset.ts';
 import { allowsLinearProbe, probeLearningRate } from './linear-probe.ts';
 import { attentionLayers, hasLoraPreset, loraLayers, loraMetric, loraMicroBatch, loraRank } from './lora-preset.ts';
-import { headShards, overlappedRateFactor, overlapsSteps } from './overlapped-steps.ts';
+import { overlappedRateFactor, overlapsSteps, undividedShards } from './overlapped-steps.ts';
 import { isInVersion, type Rule, type RuleContext } from './rule.ts';
 import { defaultLearningRate, resolveStage, type ScheduleFacts, type StageRule, usesSgd } from './stage-draft.ts';
 
@@ -228,7 +228,7 @@ export function headStageFacts(facts: ScheduleFacts): ScheduleFacts {
   const learningRate = usesSgd(facts) ? facts.learningRate : defaultLearningRate(facts);
   return {
     ...withHeadSamples(facts),
-    shards: headShards(facts),
+    shards: undividedShards(facts),
     spec: { ...facts.spec, model, train },
     preset,
     learningRate,

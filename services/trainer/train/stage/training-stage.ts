@@ -15,7 +15,7 @@ export interface TrainingStage
   extends Pick<TrainingStep, 'backward' | 'collect' | 'apply' | 'beginRound' | 'beginOverlap'> {
   readonly stage: Pick<
     ResolvedStage,
-    'name' | 'learningRate' | 'warmupSteps' | 'curve' | 'localSteps' | 'overlapsSteps'
+    'name' | 'learningRate' | 'warmupSteps' | 'curve' | 'localSteps' | 'overlapsSteps' | 'shards'
   >;
   /** The trainable tensors. */
   readonly layout: TensorLayout;
