@@ -53,7 +53,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       accumulates: true,
     },
     'video-lora': {
-      summary: 'The LoRA stage on GRID: restarts, local steps and bfloat16',
+      summary: 'The LoRA stage on GRID: restarts, overlapped steps and bfloat16',
       note: 'Takes three hours of CPU time. Results accumulate.',
       options: { methods: 'all, such as shallow,five-times,deep', folder: 'PATH (keeps the cache and stopped runs)' },
       load: async () => (await import('./quality/video-lora.ts')).benchVideoLora,
@@ -140,10 +140,16 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./compile/roofline.ts')).benchRoofline,
     },
     'compiled-hosts': {
-      summary: 'The compiled LoRA stage on two simulated hosts vs. one',
+      summary: 'The compiled LoRA stage on several simulated hosts vs. one',
       note: 'Needs root.',
-      options: { epochs: '3', members: '1,2 (hosts)', folder: 'keeps the logs' },
+      options: {
+        cases: 'full-speed,slowed',
+        epochs: '3',
+        members: 'those of the case (hosts)',
+        folder: 'keeps the logs',
+      },
       load: async () => (await import('./compile/compiled-hosts.ts')).benchCompiledHosts,
+      accumulates: true,
     },
     precision: {
       summary: "The compiled step's rounding error vs. PyTorch's autocast",

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
+import { cpuSeconds } from '../../test/support/cpu-seconds.ts';
 import { eventsOf, killAll, startThaw, type ThawProcess, until } from '../../test/support/thaw-process.ts';
 import { type Host, withHosts } from '../allreduce/hosts.ts';
 import { spreadOf } from '../harness/statistics.ts';
@@ -21,6 +22,8 @@ export interface EpochTimes {
   readonly exchangeSeconds: number;
   /** The wall time of an epoch, with its evaluation and checkpoint. */
   readonly epochSeconds: number;
+  /** The CPU time of all processes in that epoch, per step and GPU. */
+  readonly cpuSeconds: number;
 }
 
 type Wanted = Readonly<Record<'gpus' | 'epochs' | 'stage', number>>;
@@ -64,23 +67,33 @@ function asMachine({ through, namespace }: Host): string[] {
 async function measure(main: ThawProcess, guests: readonly ThawProcess[], wanted: Wanted) {
   try {
     let found: EpochTimes[] = [];
+    /** The CPU time so far, by the step at which an epoch ended. */
+    const used = new Map<number, number>();
     while (found.length < wanted.epochs) {
       const { length } = main.stdout();
       await until(main, () => main.stdout().length > length);
-      found = wholeEpochs(main, wanted);
+      const step = Number(eventsOf(main.stdout()).findLast(({ kind }) => kind === 'epochTrained')?.step ?? 0);
+      if (!used.has(step)) used.set(step, await cpuSecondsOf([main, ...guests]));
+      found = wholeEpochs(main, wanted, used);
     }
     const median = (field: keyof EpochTimes): number => spreadOf(found.map((epoch) => epoch[field])).median;
     return {
       stepSeconds: median('stepSeconds'),
       exchangeSeconds: median('exchangeSeconds'),
       epochSeconds: median('epochSeconds'),
+      cpuSeconds: median('cpuSeconds'),
     };
   } finally {
     await Promise.all([main, ...guests].map(killAll));
   }
 }
 
-function wholeEpochs(main: ThawProcess, { gpus, stage }: Wanted): EpochTimes[] {
+async function cpuSecondsOf(commands: readonly ThawProcess[]): Promise<number> {
+  const families = await Promise.all(commands.map((one) => one.family()));
+  return cpuSeconds(families.flat().flatMap(({ pid, role }) => (role === 'other' ? [] : [pid])));
+}
+
+function wholeEpochs(main: ThawProcess, { gpus, stage }: Wanted, used: ReadonlyMap<number, number>): EpochTimes[] {
   const epochs: EpochTimes[] = [];
   let group = { trainers: 0, epochs: 0 };
   let last = { step: 0, at: 0 };
@@ -92,7 +105,12 @@ function wholeEpochs(main: ThawProcess, { gpus, stage }: Wanted): EpochTimes[] {
     const perStep = (seconds = 0): number => seconds / (now.step - last.step);
     if (event.stage === stage && group.trainers === gpus && group.epochs++ > 0) {
       const stepSeconds = perStep(Object.values(parts).reduce((sum, part) => sum + part, 0));
-      epochs.push({ stepSeconds, exchangeSeconds: perStep(parts.exchange), epochSeconds: (now.at - last.at) / 1000 });
+      epochs.push({
+        stepSeconds,
+        exchangeSeconds: perStep(parts.exchange),
+        epochSeconds: (now.at - last.at) / 1000,
+        cpuSeconds: perStep(Number(used.get(now.step)) - Number(used.get(last.step))) / gpus,
+      });
     }
     last = now;
   }

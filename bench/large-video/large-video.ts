@@ -65,11 +65,16 @@ const cases: Readonly<Record<string, Case>> = {
     const { setup: job, options } = unfrozenJob('default job', slowed({ ...setup, clips }, 1));
     const busyLog = path.join(await mkdtemp(path.join(setup.folder, 'gpu-')), 'busy.log');
     const gpu = { ...job.gpu, ...replayedDecoding, NULL_GPU_BUSY_LOG: busyLog };
-    await measure(
-      'compiled, decoding replayed',
-      { ...job, gpu },
-      { ...options, fields: { ...options.fields, defaults: 6 } },
-    );
+    const fields = {
+      ...options.fields,
+      defaults: 7,
+      train: { schedule: { preset: 'lp-lora', epochs: 2, headSamples: 256 } },
+    };
+    // The guide's job holds out 4% of its clips for each of the other splits.
+    const data = { source: 's3://data/clips', shards: 128, split: { train: 0.92, validation: 0.04, test: 0.04 } };
+    const model = { ...job.model, cut: 'patch_grid', pooling: 'ordered' };
+    const given = { ...options, fields: { ...fields, data }, trainers: { ...options.trainers, compile: true } };
+    await measure('compiled, decoding replayed', { ...job, model, gpu }, given);
   },
   async copies(measure, setup, { images: clips = 1280, datasets, cases: named }, print) {
     if (!datasets && !named) return print('the case copies is skipped, because it needs --datasets');

@@ -21,7 +21,7 @@ const job = {
   fields: {
     defaults: 7,
     data: { source: 's3://data/clips', shards: 32 },
-    train: { microBatch: 2, localSteps: 4, schedule: { preset: 'lp-lora', epochs: 2 } },
+    train: { microBatch: 2, schedule: { preset: 'lp-lora', epochs: 2 } },
     preprocessing: { replicas: 1, resources: { requests: { cpu: cores } } },
   },
   trainers: { compile: true },

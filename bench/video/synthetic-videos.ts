@@ -9,10 +9,10 @@ const videoSeconds = 10;
 /** Number of videos per class that are encoded. The others are copies with a different embedded name. */
 const encoded = 3;
 
-/** Writes 340 x 256 videos and their table. The validation and test sets each have a fifth of `clips`. */
-export async function writeVideos(folder: string, clips: number): Promise<void> {
+/** Writes 340 x 256 videos and their table. The validation and test sets each have `heldShare` of `clips`. */
+export async function writeVideos(folder: string, clips: number, heldShare = 0.2): Promise<void> {
   await mkdir(path.join(folder, 'videos'));
-  const held = Math.max(classes.length, Math.round(clips / 5));
+  const held = Math.max(classes.length, Math.round(clips * heldShare));
   const rows = [['path', 'label', 'split']];
   const made = new Map<string, Buffer>();
   for (let i = 0; i < clips + 2 * held; i++) {
