@@ -9,7 +9,7 @@ import { onCheckpointStored, onCheckpointTaken, requestCheckpoint } from './chec
 import { isAllStored, onStop } from './checkpoints/stopping.ts';
 import { onTookOver } from './checkpoints/take-over.ts';
 import { onExtracted } from './extraction/pass.ts';
-import { onCompileChecked, settleCompileMode } from './membership/compilation.ts';
+import { onCompileChecked, onFallbackWaited, settleCompileMode } from './membership/compilation.ts';
 import { cancel, failWith } from './membership/failing.ts';
 import {
   memberOf,
@@ -66,6 +66,8 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
       return noEffects(withSlowdowns(state, event.slowdowns));
     case 'compileChecked':
       return onCompileChecked(state, event.from, event.choice);
+    case 'fallbackWaited':
+      return onFallbackWaited(state, event.seconds);
     case 'cacheProblem':
       return onCacheProblem(state, now, event.from, event.message);
     case 'badSamples':

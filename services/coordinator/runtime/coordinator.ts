@@ -24,6 +24,7 @@ import { hasUnsavedSteps, isTerminal, type JobState } from '../core/state/state.
 import { sameStored } from '../core/state/stored-form.ts';
 import { createDepartures, type Departure, type Departures } from './departures.ts';
 import { createDirectives } from './directives.ts';
+import { fallbackTimer } from './fallback-timer.ts';
 import { createInbox } from './inbox.ts';
 import { coreEvent } from './incoming.ts';
 import { jobMonitor } from './job-monitor.ts';
@@ -429,6 +430,7 @@ export class Coordinator {
     let tickedAt = clock.monotonic();
     let resentAt = tickedAt;
     const retries = sampleRetries(this.#seenSamples, this.#ports.isReadable);
+    const timeFallback = fallbackTimer();
     return setInterval(() => {
       const now = clock.monotonic();
       const late = Math.max(0, now - tickedAt - 2 * tickMilliseconds);
@@ -439,6 +441,7 @@ export class Coordinator {
         this.#directives.resend(this.#state);
       }
       for (const event of [...this.#monitor.tick(this.#state), ...retries.tick(this.#state, now)]) this.post(event);
+      for (const event of timeFallback(this.#state, now)) this.post(event);
       if (!hasUnsavedSteps(this.#state)) this.#savedAt = now;
       if (now - this.#storedAt >= renewMilliseconds) this.#renew();
       if (now - this.#checkpointAt >= this.#state.plan.snapshotSeconds * 1000) this.#checkpointDue(now);

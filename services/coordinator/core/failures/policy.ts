@@ -20,6 +20,9 @@ export interface Rule {
 /** A trainer is hung after `seconds` without progress, or `slowestTimes` its slowest block or GPU call if that is longer. */
 export const hangTimeout = { seconds: 60, slowestTimes: 10, loadingSeconds: 1800 } as const;
 
+/** How long a fallback to a slower compile mode waits for a second node, which may have to start and pull the image. */
+export const secondCheckSeconds = 1200;
+
 /** Any other error would recur on every trainer, and fails the job. */
 export const failureRules: readonly Rule[] = [
   {

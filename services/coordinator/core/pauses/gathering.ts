@@ -1,6 +1,7 @@
 // The Gathering phase: before training, the job waits for its trainers and for the stage cache lookup.
 
 import { chosenMembers, wantedNow } from '../membership/choose-members.ts';
+import { awaitsSecondCheck } from '../membership/compilation.ts';
 import type { JobState } from '../state/state.ts';
 
 /** Whether the job can start, or continue from a checkpoint. */
@@ -22,6 +23,8 @@ export function stillGathering(state: JobState): JobState {
   // Loading a large model takes minutes, which looks like a hang unless it is reported.
   const loading = state.members.filter((member) => !member.ready && !member.isGuest).length;
   const others = loading > 0 ? `, ${loading} loading and testing the model` : '';
-  const reason = ready === wanted ? 'looking for cached stages' : `${ready} of ${wanted} trainers ready${others}`;
+  const check = awaitsSecondCheck(state) ? '; a compile mode failed its check, which another trainer must confirm' : '';
+  const reason =
+    ready === wanted ? 'looking for cached stages' : `${ready} of ${wanted} trainers ready${others}${check}`;
   return state.reason === reason ? state : { ...state, reason };
 }

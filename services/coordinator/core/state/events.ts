@@ -79,6 +79,8 @@ export type CoreEvent =
       readonly isReplaced?: boolean;
     }
   | { readonly kind: 'compileChecked'; readonly from: string; readonly choice: CompileChoice }
+  /** A fallback to a slower compile mode has waited this much longer for a second check. */
+  | { readonly kind: 'fallbackWaited'; readonly seconds: number }
   | { readonly kind: 'cacheProblem'; readonly from: string; readonly message: string }
   /** A trainer asks to leave; it follows directives until it is released. */
   | { readonly kind: 'leaving'; readonly from: string; readonly reason: string }

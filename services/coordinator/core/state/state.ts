@@ -63,6 +63,8 @@ export interface JobState {
   readonly engine: JobEngine | null;
   /** Absent until a trainer has run the compilation check, and in jobs that do not compile. */
   readonly compilation?: CompileChoice;
+  /** How long a fallback has waited for a second check, under all coordinators of this run. */
+  readonly fallbackWaitSeconds?: number;
   /** The first change to an engine with different results. Absent while the run is reproducible. */
   readonly engineChange?: EngineChange;
   /** True once the stage cache lookup is done. Training waits for it. */
