@@ -8,6 +8,8 @@ static const char *fault_file, *fault;
 __attribute__((constructor)) static void read_fault(void) {
   fault_file = setting("NULL_GPU_FAULT_FILE", "");
   fault = setting("NULL_GPU_FAULT", "error");
+  const char *faulty = setting("NULL_GPU_FAULT_DEVICE", "");
+  if (*faulty && strcmp(faulty, setting("CUDA_VISIBLE_DEVICES", "")) != 0) fault_file = "";
 }
 
 int has_fault(const char *kind) { return *fault_file && strcmp(fault, kind) == 0 && access(fault_file, F_OK) == 0; }

@@ -114,7 +114,11 @@ int has_kernels(Timeline *stream) { return resolve(stream)->has_kernels; }
 // Streams and events -------------------------------------------------------------------------------------------------
 
 static int create(Timeline **made) { return *made = calloc(1, sizeof **made), OK; }
-static int query(Timeline *timeline) { return has_fault("hang") || end_of(timeline) > now() ? NOT_READY : OK; }
+static int query(Timeline *timeline) {
+  // TensorFlow polls events without a real pause, which would occupy a core for the whole hang.
+  if (has_fault("hang")) return sleep_until(now() + 0.1), NOT_READY;
+  return end_of(timeline) > now() ? NOT_READY : OK;
+}
 static int synchronize(Timeline *timeline) { return tally("sync", 0), wait_for(timeline), OK; }
 
 int cuStreamCreate(Timeline **stream) { return create(stream); }
