@@ -4,7 +4,8 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
-import { failureRules } from '@thaw/coordinator/core/failures/policy.ts';
+import { failureRules } from '@thaw/common/failures/policy.ts';
+import { hangTimeout, timeLimits } from '@thaw/common/failures/time-limits.ts';
 import { allRules } from '@thaw/plan/rule-list.ts';
 import { benchmarkTables } from './benchmarks/benchmark-tables.ts';
 import { headlineTable } from './benchmarks/headline-table.ts';
@@ -27,6 +28,7 @@ export async function docTables(root: string): Promise<[string, string][]> {
   const tables = new Map<string, string>([
     ['error codes', errorTable()],
     ['failure policy', policyTable()],
+    ['time limits', timeLimitTable()],
     ['fields of a sweep', tableOf(['field', 'default', 'meaning'], sweepFields())],
     ['default rules', ruleTable()],
     ['networks', modelTable()],
@@ -60,6 +62,14 @@ export function fillTables(name: string, page: string, tables: ReadonlyMap<strin
     if (text !== undefined) return `<!-- generated: ${table} -->\n\n${text}\n<!-- end -->`;
     throw new Error(`${name} has a marker for the unknown table "${table}"`);
   });
+}
+
+function timeLimitTable(): string {
+  const rows = timeLimits.map(({ wait, seconds, grows, verdict }) => {
+    const longer = grows ? `, or ${hangTimeout.slowestTimes} times the slowest so far if that is longer` : '';
+    return [wait, `${seconds / 60} min${longer}`, verdict];
+  });
+  return tableOf(['wait', 'limit', 'verdict'], rows);
 }
 
 function policyTable(): string {

@@ -122,7 +122,7 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
     case 'jobSucceeded':
       return prose(`succeeded after ${plural(event.steps, 'step')}: weights ${event.weightsDigest}`, 'good');
     case 'jobFailed':
-      return prose(`failed [${event.code}] ${event.message}`, 'warning');
+      return prose(`failed [${event.code}] ${event.message}${verdictText(event)}`, 'warning');
     case 'jobCancelled':
       return prose(`cancelled: ${event.reason}`, 'warning');
     default:
@@ -182,7 +182,7 @@ function membershipText(event: MembershipEvent): EventText {
     case 'trainersIdle':
       return prose(idleText({ ...event, trainers: event.trainers.length }), 'plain');
     case 'trainerLost':
-      return prose(`${event.trainer} (pid ${event.pid}) lost: ${event.reason}`, 'warning');
+      return prose(`${event.trainer} (pid ${event.pid}) lost: ${event.reason}${verdictText(event)}`, 'warning');
     case 'trainerLeft':
       return oneLine(`${event.trainer} (pid ${event.pid}) left: ${event.reason}`);
     case 'trainersScaled':
@@ -327,3 +327,7 @@ function prose(text: string, tone: Tone): EventText {
 /** The message that a trainer logs, with `peer` and `reason`, when it falls back to the broker. `thaw join` shows it. */
 export const brokerFallbackText =
   "cannot reach another trainer directly; sending its gradients through the job's broker";
+
+function verdictText({ verdict }: { readonly verdict?: string }): string {
+  return verdict ? `; ${verdict}` : '';
+}

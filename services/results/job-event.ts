@@ -114,7 +114,7 @@ export type LogEntry =
   /** The feature cache could not write or read rows. Only the first problem of a stage is logged. */
   | { readonly kind: 'cacheProblem'; readonly trainer: string; readonly message: string }
   /** A trainer disappeared or failed. */
-  | { readonly kind: 'trainerLost'; readonly trainer: string; readonly pid: number; readonly reason: string }
+  | ({ readonly kind: 'trainerLost'; readonly trainer: string; readonly pid: number; readonly reason: string } & Judged)
   /** A trainer has left, because it was asked to leave or is no longer needed. */
   | { readonly kind: 'trainerLeft'; readonly trainer: string; readonly pid: number; readonly reason: string }
   /** The requested number of trainers has changed. */
@@ -311,9 +311,14 @@ export type LogEntry =
   /** The job has succeeded. */
   | { readonly kind: 'jobSucceeded'; readonly weightsDigest: string; readonly steps: number }
   /** The job has failed. */
-  | ({ readonly kind: 'jobFailed' } & JobFailure)
+  | ({ readonly kind: 'jobFailed' } & JobFailure & Judged)
   /** The job was canceled. */
   | { readonly kind: 'jobCancelled'; readonly reason: string };
+
+interface Judged {
+  /** After a trainer's error: why the failure policy lets the job continue or fail. */
+  readonly verdict?: string;
+}
 
 export interface ResumedStage {
   readonly stage: number;

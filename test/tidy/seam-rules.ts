@@ -120,6 +120,8 @@ const mayUseEnvironment = new Set([
   // Locates the files that setup installed.
   'services/common/environment/tensorflow-library.ts',
   'services/common/environment/ffmpeg-program.ts',
+  // Tests shorten a limit in every process of a job.
+  'services/common/failures/time-limits.ts',
   // Passes the calling program's environment to the command.
   'services/api/command.ts',
 ]);

@@ -1,7 +1,7 @@
 // Parses a process's own reason for exiting from the last line of its stderr, if that line has a known error code.
 
 import { type ErrorCode, errorCatalogue, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
-import { isRestartedLocally } from '@thaw/coordinator/core/failures/policy.ts';
+import { isRestartedLocally } from '@thaw/common/failures/policy.ts';
 import type { Child } from './child.ts';
 
 export interface Reason {

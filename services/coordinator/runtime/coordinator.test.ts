@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it, mock } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { hangTimeout } from '@thaw/common/failures/time-limits.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
-import { hangTimeout } from '../core/failures/policy.ts';
 import type { CoreEvent } from '../core/state/events.ts';
 import type { JobState } from '../core/state/state.ts';
 import { aCheckpointReport, aHello, aPlan, aStage, incarnationOf, JobDriver } from '../testing/builders.ts';

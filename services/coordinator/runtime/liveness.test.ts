@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { hangTimeout } from '../core/failures/policy.ts';
+import { hangTimeout } from '@thaw/common/failures/time-limits.ts';
 import { createLiveness, lossEvent, reconnectMilliseconds, silenceMilliseconds, type Work } from './liveness.ts';
 
 it('a trainer is lost if its session closes and it does not reconnect in time', () => {
@@ -95,8 +95,13 @@ describe('hang detection for a trainer whose heartbeats continue', () => {
     });
   }
 
+  it('a GPU call of a loading trainer that does not compile may take five minutes', () => {
+    assert.match(watched(2000, () => ({ phase: 'loading', deviceCall: 1 })).join(), /^300 s: hung/);
+  });
+
   it('a compilation may take half an hour, and does not lengthen later timeouts', () => {
-    assert.match(watched(2000, () => ({ phase: 'loading', deviceCall: 1 })).join(), /^1800 s: hung/);
+    const call = { phase: 'loading', deviceCall: 1 };
+    assert.match(watched(2000, () => ({ ...call, isCompiling: true })).join(), /^1800 s: hung/);
     const probing = (second: number) => ({
       phase: 'loading',
       deviceCall: 1,

@@ -1,7 +1,7 @@
 // Failure detector for trainers, in memory and based on monotonic time. If the coordinator itself stalls, the deadlines
 // are extended by that time. A trainer that waits for another one or for data never counts as hung.
 
-import { hangTimeout } from '../core/failures/policy.ts';
+import { hangTimeout } from '@thaw/common/failures/time-limits.ts';
 import type { CoreEvent } from '../core/state/events.ts';
 
 /** Time for a trainer to reconnect after its session closes. */
@@ -194,8 +194,9 @@ function stallOf(
   work: Work,
   now: number,
 ): Omit<Loss, 'incarnation'> | null {
-  const { phase, deviceCall, awaitsInput } = work;
-  const seconds = phase === 'loading' ? hangTimeout.loadingSeconds : hangTimeout.seconds;
+  const { phase, deviceCall, isCompiling, awaitsInput } = work;
+  const loadingSeconds = isCompiling ? hangTimeout.compilingSeconds : hangTimeout.aloneSeconds;
+  const seconds = phase === 'loading' ? loadingSeconds : hangTimeout.seconds;
   const timeout = (slowest: number): number => Math.max(1000 * seconds, hangTimeout.slowestTimes * slowest);
   const since = (time: number): string => `${Math.round((now - time) / 1000)} s`;
   // A GPU call waits for neither peers nor data, so it has a limit in every phase.

@@ -2,8 +2,8 @@
 // sample would train on it, and the others would not.
 
 import type { SetName } from '@thaw/common/data/manifest.ts';
+import { recoveriesPerEpochMax, sampleVerdictSeconds } from '@thaw/common/failures/policy.ts';
 import pMap from 'p-map';
-import { recoveriesPerEpochMax, sampleVerdictSeconds } from '../core/failures/policy.ts';
 import type { CoreEvent } from '../core/state/events.ts';
 import { isDone, type JobState, type SeenBadSamples } from '../core/state/state.ts';
 import type { CoordinatorPorts } from './ports.ts';

@@ -3,9 +3,9 @@
 // An idle trainer cannot be measured, so its slowdown expires.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
+import { slowVerdictSeconds } from '@thaw/common/failures/policy.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { searchStepOf } from '../core/extraction/head-search.ts';
-import { slowVerdictSeconds } from '../core/failures/policy.ts';
 import { hasUnsharedFeatures } from '../core/membership/group-size.ts';
 import { slowdownsOf, stepSecondsWith } from '../core/membership/speeds.ts';
 import type { Generation } from '../core/state/member.ts';

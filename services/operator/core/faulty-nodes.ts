@@ -2,6 +2,7 @@
 // the container on the same node. A node is avoided until a trainer finds no other one. Pure.
 
 import { annotations } from '@thaw/cluster/names.ts';
+import { podLimits } from '@thaw/common/failures/policy.ts';
 import type { TrainerFault__Output } from '@thaw/proto/gen/thaw/v1/TrainerFault.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
 import { type Facts, type FaultyNodes, type GonePod, isRecent, type PodFacts, type Problem, podsOf } from './facts.ts';
@@ -12,13 +13,7 @@ export interface Relocation {
   readonly pods: readonly (PodFacts | GonePod)[];
 }
 
-/** How long a pod waits for another node. While the job trains on other nodes, an autoscaler gets time to add one. */
-const waitSeconds = { whileTraining: 300, otherwise: 15 } as const;
 const rememberedNodesMax = 32;
-/** Crashes on this many nodes, while no trainer works, are not caused by the nodes. */
-const suspectedNodesMax = 4;
-/** A crashed container restarts in place this often, which keeps its cache. */
-const restartsInPlaceMax = 2;
 /** A node can reject thousands of pods. One reconciliation deletes this many. */
 const rejectedPodsMax = 20;
 const startErrors: readonly string[] = ['StartError', 'RunContainerError', 'CreateContainerError'];
@@ -26,7 +21,7 @@ const startErrors: readonly string[] = ['StartError', 'RunContainerError', 'Crea
 export function relocationOf(facts: Facts): Relocation | null {
   const { avoided, retried } = faultyNodesOf(facts);
   const trainers = podsOf(facts, 'trainer');
-  const suspectsNodes = avoided.length + retried.length < suspectedNodesMax || trainsWithout(facts, []);
+  const suspectsNodes = avoided.length + retried.length < podLimits.suspectedNodes || trainsWithout(facts, []);
   const failing = trainers.filter((pod) => hasNodeFault(facts, pod) || (suspectsNodes && hasUnreportedFault(pod)));
   const faulty = [
     // A pod that the job depends on stays on a retried node, where its restarts count toward the limit.
@@ -38,7 +33,7 @@ export function relocationOf(facts: Facts): Relocation | null {
     const nodes = { avoided: joined(avoided, added), retried: retried.filter((node) => !added.includes(node)) };
     return { nodes, pods: faulty };
   }
-  const seconds = trainsWithout(facts, avoided) ? waitSeconds.whileTraining : waitSeconds.otherwise;
+  const seconds = podLimits.otherNodeSeconds[trainsWithout(facts, avoided) ? 'whileTraining' : 'otherwise'];
   const waiting = trainers.filter(({ awaitsOtherNodeSince }) => awaitsOtherNodeSince !== undefined);
   if (!waiting.some(({ awaitsOtherNodeSince = 0 }) => facts.now - awaitsOtherNodeSince >= 1000 * seconds)) return null;
   return { nodes: { avoided: [], retried: joined(retried, avoided) }, pods: waiting };
@@ -47,7 +42,7 @@ export function relocationOf(facts: Facts): Relocation | null {
 /** Whether a pod has a fault that no trainer can report, such as an abort inside TensorFlow or a missing GPU. */
 export function hasUnreportedFault({ problem, isRunning, restarts, exitedSoonAfterStart }: PodFacts): boolean {
   const { reason = '' } = problem ?? {};
-  const keepsCrashing = reason === 'ContainerFailed' && restarts >= restartsInPlaceMax && exitedSoonAfterStart;
+  const keepsCrashing = reason === 'ContainerFailed' && restarts >= podLimits.restartsInPlace && exitedSoonAfterStart;
   return reason === 'DeviceUnhealthy' || (!isRunning && (keepsCrashing || startErrors.includes(reason)));
 }
 

@@ -4,6 +4,7 @@
 import { terminalCondition, type WithConditions } from '@thaw/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/cluster/names.ts';
 import { errorCatalogue, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
+import { awaitsOthers, isFatalForCoordinator, podLimits } from '@thaw/common/failures/policy.ts';
 import { activeSeconds } from './active-time.ts';
 import { type Facts, type PodFacts, podsOf } from './facts.ts';
 import { isOverdue } from './overdue.ts';
@@ -13,11 +14,6 @@ export interface Outcome {
   readonly reason: string;
   readonly message: string;
 }
-
-/** Consecutive restarts of a trainer pod after which the job fails if no trainer is active, as in `thaw run`. */
-const restartsMax = 6;
-/** Error codes of trainers that wait for another process, or for the user to accept their engine. */
-const transientCodes: readonly string[] = ['BrokerLost', 'CoordinatorLost', 'EngineClassMismatch'];
 
 export function outcomeOf(facts: Facts): Outcome | null {
   return (
@@ -52,9 +48,7 @@ function refused(facts: Facts): Outcome | null {
 
 function hasPermanentError({ problem }: PodFacts): boolean {
   if (!problem || !Object.hasOwn(errorCatalogue, problem.reason)) return false;
-  const code = errorCodeOf(problem.reason);
-  // Another coordinator has taken over the job, which continues.
-  return !errorCatalogue[code].retryable && code !== 'TermSuperseded';
+  return isFatalForCoordinator(errorCodeOf(problem.reason));
 }
 
 function trainersLost(facts: Facts): Outcome | null {
@@ -62,7 +56,7 @@ function trainersLost(facts: Facts): Outcome | null {
   if (trainers.some(({ isReady }) => isReady) || (facts.coordinator.reported?.trainersReady ?? 0) > 0) return null;
   const crashLooping = trainers.find(
     ({ restarts, exitedSoonAfterStart, problem }) =>
-      restarts >= restartsMax && exitedSoonAfterStart && problem !== null && !transientCodes.includes(problem.reason),
+      restarts >= podLimits.restarts && exitedSoonAfterStart && problem !== null && !awaitsOthers(problem.reason),
   );
   if (!crashLooping?.problem) return repeatedlyEvicted(facts);
   // The cause may be the node, and a trainer on another one is not ready while it loads.
@@ -77,10 +71,10 @@ function trainersLost(facts: Facts): Outcome | null {
 
 /** Fails a job whose trainers are repeatedly evicted for exceeding a limit. Node-pressure evictions do not count. */
 function repeatedlyEvicted({ gone }: Facts): Outcome | null {
-  const last = gone.filter(({ role }) => role === 'trainer').slice(0, restartsMax + 1);
+  const last = gone.filter(({ role }) => role === 'trainer').slice(0, podLimits.restarts + 1);
   const [newest] = last;
   const isStreak =
-    last.length > restartsMax &&
+    last.length > podLimits.restarts &&
     last.every(({ isOverLimit, exitedSoonAfterStart }) => isOverLimit && exitedSoonAfterStart);
   if (!newest || !isStreak) return null;
   const { reason, message } = newest.problem;

@@ -1,12 +1,12 @@
-// Records the errors that a trainer's node may have caused, with the job's position at that time. policy.ts judges them.
+// Records the errors that a trainer's node may have caused, with the job's position at that time. verdict.ts judges them.
 
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
+import { faultyNodesMax } from '@thaw/common/failures/policy.ts';
 import { countUnfinished } from '../extraction/chunks.ts';
 import { passChunks } from '../extraction/head-search.ts';
 import type { Member, NodeFault } from '../state/member.ts';
 import type { JobState } from '../state/state.ts';
 
-export const faultsMax = 16;
 const messageCharactersMax = 500;
 /** The extraction pass has no checkpoints, and advances by this share of its chunks instead. */
 const passShare = 1 / 20;
@@ -14,7 +14,8 @@ const passShare = 1 / 20;
 export function nodeFaultOf(state: JobState, member: Member, code: ErrorCode, message: string): NodeFault {
   const { chunks, restorePoints } = state;
   const sharesLeft = chunks ? Math.ceil(countUnfinished(chunks) / passChunks(state) / passShare) : 0;
-  const position = `${restorePoints[0]?.step ?? 0}/${sharesLeft}`;
+  const checkpointStep = restorePoints[0]?.step ?? 0;
+  const position = `${checkpointStep}/${sharesLeft}`;
   const earlier = sameFaults(state, { code, position }).find(({ node }) => node === (member.node ?? ''));
   const failedTrainers = new Set(earlier?.failedTrainers).add(member.name);
   return {
@@ -24,6 +25,7 @@ export function nodeFaultOf(state: JobState, member: Member, code: ErrorCode, me
     code,
     message: message.slice(0, messageCharactersMax),
     position,
+    checkpointStep,
     failedTrainers: [...failedTrainers].slice(-state.plan.trainersMax - 1),
   };
 }
@@ -31,7 +33,7 @@ export function nodeFaultOf(state: JobState, member: Member, code: ErrorCode, me
 /** A node keeps only its latest fault, so that one whose trainers restart often does not displace the others. */
 export function withFault(state: JobState, fault: NodeFault): JobState {
   const others = (state.faults ?? []).filter(({ node }) => node !== fault.node);
-  return { ...state, faults: [...others, fault].slice(-faultsMax) };
+  return { ...state, faults: [...others, fault].slice(-faultyNodesMax) };
 }
 
 /** The recorded faults with this error between which the job has not advanced. */
@@ -44,8 +46,7 @@ export function sameFaults(
 
 /** Like sameFaults(), but ignores the progress of the extraction pass, whose last chunks arrive while trainers fail. */
 export function faultsSinceCheckpoint({ faults = [] }: JobState, latest: NodeFault): readonly NodeFault[] {
-  const stepOf = ({ position }: NodeFault): number => Number.parseInt(position, 10);
-  return faults.filter((fault) => fault.code === latest.code && stepOf(fault) === stepOf(latest));
+  return faults.filter(({ code, checkpointStep }) => code === latest.code && checkpointStep === latest.checkpointStep);
 }
 
 export function countFailed(faults: readonly NodeFault[]): number {

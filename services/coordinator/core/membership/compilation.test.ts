@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { secondCheckSeconds } from '@thaw/common/failures/time-limits.ts';
 import type { CompileChoice } from '@thaw/job/compilation.ts';
 import { fallbackTimer } from '../../runtime/fallback-timer.ts';
 import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { logged } from '../../testing/driver-actions.ts';
-import { secondCheckSeconds } from '../failures/policy.ts';
 import { stillGathering } from '../pauses/gathering.ts';
 import { decodeState, encodeState } from '../state/stored-form.ts';
 import { welcomeMessage } from './welcome.ts';

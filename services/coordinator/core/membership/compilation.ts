@@ -1,8 +1,8 @@
 // Chooses the job's compile mode from the trainers' compilation checks. It holds for all trainers and all later runs,
 // because each mode has its own numerical results.
 
+import { secondCheckSeconds } from '@thaw/common/failures/time-limits.ts';
 import type { CompileChoice } from '@thaw/job/compilation.ts';
-import { secondCheckSeconds } from '../failures/policy.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
 import type { Member } from '../state/member.ts';

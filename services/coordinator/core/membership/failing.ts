@@ -8,7 +8,7 @@ import type { Decision, Effect } from '../state/events.ts';
 import { isDone, isTerminal, type JobState } from '../state/state.ts';
 import { issueDirective } from './directive.ts';
 
-export function fail(state: JobState, now: number, { message, ...which }: JobFailure): Decision {
+export function fail(state: JobState, now: number, { message, ...which }: JobFailure, verdict?: string): Decision {
   if (isTerminal(state)) return { state, effects: [] };
   // The message is stored, logged and sent to trainers, so its length is bounded.
   const failure: JobFailure = {
@@ -16,7 +16,7 @@ export function fail(state: JobState, now: number, { message, ...which }: JobFai
     message: boundedText(message) + divergenceRemedy(state, which.code, message),
   };
   const failed: JobState = { ...state, phase: 'Failed', reason: failure.code, failure };
-  const logged = record(failed, now, { kind: 'jobFailed', ...failure });
+  const logged = record(failed, now, { kind: 'jobFailed', ...failure, ...(verdict && { verdict }) });
   return end(logged, { outcome: 'Failed', reason: `${failure.code}: ${failure.message}` });
 }
 

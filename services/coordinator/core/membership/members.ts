@@ -11,7 +11,7 @@ import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import type { JobFailure } from '@thaw/results/phase.ts';
 import { withFault } from '../failures/node-faults.ts';
-import { judgeError } from '../failures/policy.ts';
+import { judgeError } from '../failures/verdict.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
 import type { JobEngine, Member, NodeFault } from '../state/member.ts';
@@ -162,11 +162,11 @@ export function onFailure(
   const member = memberOf(state, from);
   if (!member || isDone(state)) return noEffects(state);
   const code = errorCodeOf(failure.code);
-  const { isFatal, fault } = judgeError(state, member, { code, message: failure.message, isReplaced });
-  if (isFatal) return fail(state, now, failureOf(member, failure));
+  const { isFatal, fault, reason: verdict } = judgeError(state, member, { code, message: failure.message, isReplaced });
+  if (isFatal) return fail(state, now, failureOf(member, failure), verdict);
   const location = fault?.node && isReplaced ? ` on node ${fault.node}` : '';
   const reason = `${failure.code}${location}: ${failure.message}`;
-  const removed = removeLostMember(state, now, member, reason);
+  const removed = removeLostMember(state, now, member, reason, verdict);
   return fault ? { state: withFault(removed.state, fault), effects: [dismissal(fault)] } : removed;
 }
 
@@ -175,9 +175,15 @@ function dismissal({ incarnation: to, code, message }: NodeFault): Effect {
   return code === 'TrainerHung' ? { kind: 'refuse', to, code, message } : { kind: 'disconnect', to };
 }
 
-function removeLostMember(state: JobState, now: number, member: Member, reason: string): Decision {
+function removeLostMember(state: JobState, now: number, member: Member, reason: string, verdict?: string): Decision {
   const { name: trainer, pid, incarnation } = member;
-  const lost = record(withoutMember(state, member), now, { kind: 'trainerLost', trainer, pid, reason });
+  const lost = record(withoutMember(state, member), now, {
+    kind: 'trainerLost',
+    trainer,
+    pid,
+    reason,
+    ...(verdict && { verdict }),
+  });
   return { state: lost, effects: [{ kind: 'disconnect', to: incarnation }] };
 }
 

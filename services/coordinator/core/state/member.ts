@@ -51,6 +51,8 @@ export interface NodeFault {
   readonly message: string;
   /** The same for faults between which the job has not advanced. */
   readonly position: string;
+  /** The step of the job's newest checkpoint at that time. Absent in states of 0.6.0. */
+  readonly checkpointStep?: number;
   /** The node's trainers that have had this error in this position. Absent in states of 0.5.0. */
   readonly failedTrainers?: readonly string[];
 }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { failureRules } from '@thaw/common/failures/policy.ts';
 import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
-import { membersOf } from '../../testing/driver-actions.ts';
+import { logged, membersOf } from '../../testing/driver-actions.ts';
 import { jobStatus } from '../progress/status.ts';
-import { failureRules } from './policy.ts';
 
 /** A job with one trainer for each letter, which names its node. A trainer with `-` has not connected yet. */
 function onNodes(nodes: string, isReplaced = true) {
@@ -164,6 +164,26 @@ for (const [where, isReplaced] of [
     assert.equal(play.state.failure?.code, hung);
   });
 }
+
+test('a local run that has not started outlasts repeated hangs of one trainer, but not of all', () => {
+  const { play, report } = onNodes('aa', false);
+  const restart = (i: number, name: string) => play.dispatch({ kind: 'hello', hello: aHello(i, { node: 'a', name }) });
+  report(0, hung);
+  restart(2, 'trainer-0');
+  report(2, hung);
+  restart(3, 'trainer-0');
+  assert.equal(play.state.phase, 'Gathering');
+  report(1, hung);
+  assert.equal(play.state.failure?.code, hung);
+});
+
+test('the event log gives the reason for each verdict', () => {
+  const { play, report, start } = onNodes('ab');
+  start();
+  for (const i of [0, 1]) report(i, disk);
+  assert.match(logged(play, 'trainerLost')[0]?.verdict ?? '', /continues, because enough/);
+  assert.match(logged(play, 'jobFailed')[0]?.verdict ?? '', /fails, because .* 2 trainers/);
+});
 
 test('no error has two rules', () => {
   const codes = failureRules.flatMap((rule) => rule.codes);
