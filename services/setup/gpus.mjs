@@ -16,6 +16,10 @@ const capabilities = { from: 6, below: 13, text: '6.0 (Pascal) to 12.x (Blackwel
 
 /** Timeout of nvidia-smi. A driver that takes longer is treated as absent. */
 const timeoutMilliseconds = 20_000;
+/** After its timeout, execFileSync still waits for the exit. A shell exits even if nvidia-smi hangs in the driver. */
+const queryScript = `nvidia-smi "$@" & trap 'kill -9 $!; exit 1' TERM INT; wait $!`;
+/** The shell's exit status if it finds no such program. */
+const notFound = 127;
 
 /**
  * @typedef {object} Gpu
@@ -37,7 +41,7 @@ export function listGpus(env) {
   try {
     return query(env, [...fields, 'compute_cap', 'memory.total']).map(parseGpu);
   } catch (error) {
-    if (error.code === 'ENOENT' || error.code === 'ETIMEDOUT') return [];
+    if (error.status === notFound || error.code === 'ETIMEDOUT') return [];
   }
   try {
     return query(env, fields).map(parseGpu); // drivers before 510 reject compute_cap
@@ -91,7 +95,9 @@ export function gpuProblem({ driver, capability }) {
 function query(env, fields) {
   const args = [`--query-gpu=${fields.join(',')}`, '--format=csv,noheader'];
   const options = { env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'], timeout: timeoutMilliseconds };
-  const lines = execFileSync('nvidia-smi', args, options).trim().split('\n');
+  const lines = execFileSync('/bin/sh', ['-c', queryScript, 'sh', ...args], options)
+    .trim()
+    .split('\n');
   return lines.filter((line) => line !== '').map((line) => line.split(',').map((value) => value.trim()));
 }
 

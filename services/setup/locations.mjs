@@ -83,7 +83,8 @@ export function natsServerPath(env) {
 /** Returns a nats-server's version, such as "2.10.4", or null if unknown. @param {string} file */
 export function natsServerVersion(file) {
   try {
-    const output = execFileSync(file, ['--version'], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
+    const options = { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'], timeout: 20_000, killSignal: 'SIGKILL' };
+    const output = execFileSync(file, ['--version'], options);
     return /v(\d+\.\d+\.\d+)/.exec(output)?.[1] ?? null;
   } catch {
     return null;

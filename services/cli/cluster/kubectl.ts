@@ -4,6 +4,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { kubectlSeconds } from '@thaw/common/failures/time-limits.ts';
+import { awaitExit } from '@thaw/common/system/await-exit.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { kubectlError } from './kubectl-error.ts';
@@ -70,7 +72,7 @@ export function createKubectl(world: Pick<World, 'env' | 'stderr'>, target: Clus
       const printed: Buffer[] = [];
       child.stdout?.on('data', (chunk: Buffer) => printed.push(chunk));
       child.stdin?.on('error', () => undefined).end(input);
-      const error = await waitForExit(child, world.stderr);
+      const error = await withinLimit(child, args, waitForExit(child, world.stderr));
       if (error) throw error;
       return Buffer.concat(printed).toString('utf8');
     },
@@ -137,6 +139,17 @@ function waitForExit(child: ChildProcess, promptStream: NodeJS.WriteStream | nul
       resolve(code === 0 ? null : kubectlError(stderrText, signal ?? `exit code ${code}`));
     });
   });
+}
+
+async function withinLimit(
+  child: ChildProcess,
+  [verb]: readonly string[],
+  ended: Promise<ThawError | null>,
+): Promise<ThawError | null> {
+  if (await awaitExit(child, ended, kubectlSeconds)) return ended;
+  child.kill('SIGKILL');
+  const found = `\`kubectl ${verb}\` did not finish within ${kubectlSeconds / 60} minutes`;
+  return new ThawError('ClusterFailed', `${found}; check the connection to the cluster, and pods that are terminating`);
 }
 
 function notStarted(cause: NodeJS.ErrnoException): ThawError {

@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
+import { awaitExit } from '@thaw/common/system/await-exit.ts';
 import { memoryRemedy, watchOomKills } from '@thaw/common/system/oom-kills.ts';
 
 export interface ChildOptions {
@@ -23,6 +24,8 @@ export interface Exit {
   readonly signal: NodeJS.Signals | null;
   /** Describes the memory shortage if the kernel's OOM killer ended the process. */
   readonly shortMemory?: string | null;
+  /** Set if the process is still there, long after it was killed. */
+  readonly isUnkillable?: true;
 }
 
 export interface Child {
@@ -42,7 +45,7 @@ export interface Child {
   lastLines(): readonly string[];
   /** The line of stderr that names an uncaught error; without one, the newest three lines. */
   errorSummary(): string;
-  /** Sends `signal` (default: SIGTERM), then SIGKILL after `milliseconds`. Resolves when the process has exited. */
+  /** Sends `signal` (default: SIGTERM), then SIGKILL after `milliseconds`. Resolves when the process has exited or is given up. */
   stop(milliseconds: number, signal?: NodeJS.Signals): Promise<void>;
 }
 
@@ -57,16 +60,25 @@ export function startChild(options: ChildOptions): Child {
   const describeOomKill = watchOomKills();
   let isKilled = false;
   let exit: Exit | null = null;
+  let resolveExited = (_exit: Exit): void => undefined;
   const exited = new Promise<Exit>((resolve) => {
-    const ended = (code: number | null, signal: NodeJS.Signals | null): void => {
-      const mayBeOomKill = !isKilled && signalOf({ code, signal }) === 'SIGKILL';
-      exit ??= { code, signal, shortMemory: mayBeOomKill ? describeOomKill() : null };
-      process.stdin.destroy();
-      resolve(exit);
-    };
-    process.once('error', () => ended(null, null));
-    process.once('close', ended);
+    resolveExited = resolve;
   });
+  const ended = (code: number | null, signal: NodeJS.Signals | null, isUnkillable = false): void => {
+    const mayBeOomKill = !isKilled && signalOf({ code, signal }) === 'SIGKILL';
+    exit ??= {
+      code,
+      signal,
+      shortMemory: mayBeOomKill ? describeOomKill() : null,
+      ...(isUnkillable && { isUnkillable }),
+    };
+    process.stdin.destroy();
+    resolveExited(exit);
+  };
+  process.once('error', () => ended(null, null));
+  process.once('close', (code, signal) => ended(code, signal));
+  // A descendant that cannot be killed keeps the pipes open.
+  process.once('exit', (code, signal) => void awaitExit(process, exited).then(() => ended(code, signal)));
   // The pipe breaks when the child exits, and the exit status reports the cause.
   process.stdin.on('error', () => undefined);
   const { lines, copyStderr, onErrorLine } = captureStderr(process);
@@ -92,7 +104,7 @@ export function startChild(options: ChildOptions): Child {
         isKilled = true;
         killGroup(process.pid);
       }
-      await exited;
+      if (!(await awaitExit(process, exited))) ended(null, 'SIGKILL', true);
     },
   };
 }
@@ -136,6 +148,7 @@ function signalOf({ code, signal }: Exit): string | null {
 
 /** Describes an exit: `exited with code 1` or `was killed by SIGKILL`, with the details of an OOM kill. */
 export function describeExit(exit: Exit): string {
+  if (exit.isUnkillable) return 'did not exit after SIGKILL, and probably hangs in a driver';
   const signal = signalOf(exit);
   if (signal !== null) return `was killed by ${signal}${exit.shortMemory ? `: ${exit.shortMemory}` : ''}`;
   return exit.code === null ? 'could not be started' : `exited with code ${exit.code}`;

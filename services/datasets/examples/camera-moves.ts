@@ -19,11 +19,19 @@ import {
   scikitVideoPackage,
   sports2dPackage,
 } from '@thaw/fetching/packages/package-pins.ts';
+import { decodingLimits } from '@thaw/tasks/modalities/ffmpeg/decoding-shells.ts';
 import pMap from 'p-map';
 import { cameraMove, type Footage, type MoveName, moveNames, seededUniform } from './camera-move.ts';
 import { exampleTable } from './example-table.ts';
 
-export const run = promisify(execFile);
+/** Runs ffmpeg, with the time limit of a decoder. */
+export function run(ffmpeg: string, args: readonly string[], options: { readonly maxBuffer?: number } = {}) {
+  return promisify(execFile)(ffmpeg, args, {
+    ...options,
+    timeout: 1000 * decodingLimits.seconds,
+    killSignal: 'SIGKILL',
+  });
+}
 
 /** The source file of each scene, per package. */
 const footage: readonly (readonly [from: PinnedPackage, scenes: Readonly<Record<string, string>>])[] = [

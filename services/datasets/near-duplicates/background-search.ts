@@ -3,6 +3,7 @@
 import { type ForkOptions, fork } from 'node:child_process';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
+import { awaitExit } from '@thaw/common/system/await-exit.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { SplitCheck } from '@thaw/results/report.ts';
@@ -27,7 +28,7 @@ const prioritizedSamplesMax = 1_000;
 export interface Search {
   /** Returns what the search has found so far, without waiting for more; null if it failed. */
   found(): Promise<SplitCheck | null>;
-  /** Aborts the search, and resolves when its process has exited. */
+  /** Aborts the search, and resolves when its process has exited or is given up. */
   close(): Promise<void>;
 }
 
@@ -79,7 +80,7 @@ function startSearch({ task, manifest, dataRoot, remote, cacheDirectory, failed 
     found: async () => latest,
     async close(): Promise<void> {
       stop();
-      await Promise.all([exited, caching]);
+      await Promise.all([awaitExit(child, exited), caching]);
     },
   };
 }

@@ -8,6 +8,7 @@ import { addressOf } from '@thaw/common/environment/address.ts';
 import { requireSafeListening } from '@thaw/common/environment/listening.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { trainerServerConfig } from '@thaw/common/network/broker-config.ts';
+import { awaitExit } from '@thaw/common/system/await-exit.ts';
 import { natsServerPath } from '../../setup/locations.mjs';
 
 export interface LocalServerOptions {
@@ -34,7 +35,7 @@ export interface LocalServer {
   readonly peers: Listener;
   /** The trainer subscribes here, on loopback and without TLS. This password must not be given to peers. */
   readonly inbox: Listener;
-  /** Resolves when the process has exited. */
+  /** Resolves when the process has exited or is given up. */
   stop(): Promise<void>;
 }
 
@@ -83,15 +84,17 @@ export async function startLocalServer(options: LocalServerOptions): Promise<Loc
   // If the shell itself is killed, the server must not stay behind with the port.
   child.once('exit', (_status, signal) => signal && killGroup(child.pid as number));
   const exited = new Promise<void>((resolve) => child.once('close', () => resolve()));
-  const stop = (): Promise<void> => {
+  const stop = async (): Promise<void> => {
     child.stdin.end();
-    return exited;
+    await awaitExit(child, exited);
   };
   child.stdin.write(`${trainerServerConfig({ ...options, passwords })}\n`);
   const deadline = setTimeout(stop, startMilliseconds);
   const ports = await new Promise<Record<'client' | 'websocket', number> | null>((resolve) => {
     const found = new Map<string, number>();
     const log = createInterface({ input: child.stderr }).on('close', () => resolve(null));
+    // Destroying the pipe of a server that is given up does not close its reader.
+    child.stderr.once('close', () => resolve(null));
     log.on('line', (line) => {
       lastLine = line;
       const [, listener, port] = /Listening for (client|websocket) .*:(\d+)$/.exec(line) ?? [];
