@@ -1,5 +1,7 @@
 # Labels a folder in a bucket with a model in that bucket (docs/videos-on-gpus.md). Each pod processes one part. Results
 # are saved in the bucket, so neither a replacement pod nor a Job that is deleted and applied again recomputes them.
+# A pod whose GPU hangs fails by itself. One on an unreachable node is replaced only when the node is deleted or marked as
+# out of service (docs/runbook.md#a-node-is-lost).
 apiVersion: batch/v1
 kind: Job
 metadata:

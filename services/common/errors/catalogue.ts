@@ -91,7 +91,8 @@ export const errorCatalogue = {
   },
   EngineUnavailable: {
     retryable: false,
-    summary: 'The compute engine, one of its kernels, or the requested GPU is missing.',
+    summary:
+      'The compute engine, one of its kernels, or the requested GPU is missing, or the GPU of an inference command hangs.',
     remedy: 'Run `thaw doctor` to see what is missing. To train on the CPU, restart with `--gpus 0 --overwrite`.',
   },
   EngineClassMismatch: {

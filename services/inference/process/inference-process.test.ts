@@ -196,6 +196,9 @@ it('the inference process inherits GLIBC_TUNABLES but not HF_TOKEN from the envi
   for (const env of [{ HF_TOKEN: 'secret', LANG: 'C' }, { GLIBC_TUNABLES: 'own' }]) await describeEngine('cpu', env);
   assert.deepEqual(
     fork.mock.calls.map(({ arguments: [, options] }) => (options as { env?: object }).env),
-    [{ GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1', LANG: 'C' }, { GLIBC_TUNABLES: 'own' }],
+    [{ GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1', LANG: 'C' }, { GLIBC_TUNABLES: 'own' }].map((env) => ({
+      ...env,
+      THAW_ACTIVITY_DESCRIPTOR: '4',
+    })),
   );
 });

@@ -1,11 +1,12 @@
 // Starts an inference process and sends it requests. TensorFlow's stderr output is captured, and shown only if the
-// process exits unexpectedly.
+// process exits unexpectedly. A process that hangs is killed, and its requests fail.
 
-import { type ChildProcess, fork } from 'node:child_process';
+import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { awaitExit } from '@thaw/common/system/await-exit.ts';
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
 import { watchOomKills } from '@thaw/common/system/oom-kills.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
@@ -16,6 +17,7 @@ import type { MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
 import { candidateModes } from '@thaw/trainer/compile-check/choose-mode.ts';
 import type { EngineClass } from '@thaw/trainer/engine/engine.ts';
 import type { GeneratedAnswer, TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
+import { unkillableError, watchChild } from '@thaw/trainer/watchdog/watch-child.ts';
 import { fileLender, type Lending } from './borrowed-files.ts';
 import type { TimedJob } from './measure-times.ts';
 import type {
@@ -44,11 +46,12 @@ import { asSent, descriptorsOf } from './sent-weights.ts';
 
 const stderrCharactersMax = 4000;
 const linesShown = 3;
+const hangRemedy = 'look for Xid errors in `dmesg`, reset or replace the GPU, and run the command again';
 
 /** Requests may overlap: while one is computed, the samples of the next are read. */
 export interface Inference {
   readonly engineClass: EngineClass;
-  /** Rejects with the reason if the process exits unexpectedly. */
+  /** Rejects with the reason if the process hangs or exits unexpectedly. */
   readonly ended: Promise<never>;
   /**
    * Returns predictions in order. `isLowLatency` is faster for a few samples, but changes floating-point rounding.
@@ -195,29 +198,49 @@ export async function withProcess<T>(
   work: (processClient: ProcessClient) => Promise<T>,
 ): Promise<T> {
   const descriptors = descriptorsOf(weights);
+  const stdio = ['ignore', 'ignore', 'pipe', 'ipc', ...descriptors, 'pipe'] satisfies StdioOptions;
+  const activityDescriptor = stdio.length - 1;
   const child = fork(programFile('inference'), {
-    env: { ...trainerMemory, ...withoutSourceSecrets(env) },
+    env: { ...trainerMemory, ...withoutSourceSecrets(env), THAW_ACTIVITY_DESCRIPTOR: String(activityDescriptor) },
     serialization: 'advanced',
-    stdio: ['ignore', 'ignore', 'pipe', 'ipc', ...descriptors],
+    stdio,
   });
   const closed = new Promise<void>((resolve) => child.once('close', () => resolve()));
-  const kill = (): void => void child.kill('SIGKILL'); // it holds nothing that would be lost
-  abortSignal?.addEventListener('abort', kill);
-  try {
-    const client = processClient(child, { lend });
+  let exited: Promise<boolean> | undefined;
+  const kill = (): Promise<boolean> => {
+    child.kill('SIGKILL'); // it holds nothing that would be lost
+    exited ??= awaitExit(child, closed);
+    return exited;
+  };
+  const givenUp = new AbortController();
+  let hang: string | undefined;
+  const stopWatching = watchChild(child, activityDescriptor, (found) => {
+    hang = `the inference process hung: ${found}`;
+    givenUp.abort(new ThawError('EngineUnavailable', `${hang}; ${hangRemedy}`));
+  });
+  // Pending requests fail when the process exits, which it may never do.
+  const abort = async (): Promise<void> => {
+    if (!(await kill())) givenUp.abort(unkillableError('EngineUnavailable', child, hang));
+  };
+  abortSignal?.addEventListener('abort', abort);
+  const use = async (): Promise<T> => {
+    const client = processClient(child, { lend }, givenUp.signal);
     for (const [name, tensor] of weights) {
       const message: ToInference = { kind: 'weight', name, tensor: asSent(tensor, descriptors) };
       await Promise.race([new Promise((resolve) => child.send(message, resolve)), client.ended]);
     }
-    return await work(client);
-  } finally {
-    abortSignal?.removeEventListener('abort', kill);
-    kill();
-    await closed;
-  }
+    return work(client);
+  };
+  const [outcome] = await Promise.allSettled([use()]);
+  stopWatching();
+  abortSignal?.removeEventListener('abort', abort);
+  const hasExited = await kill();
+  // Finished work is valid, even if its process stays behind.
+  if (outcome.status === 'fulfilled') return outcome.value;
+  throw hang && !hasExited ? unkillableError('EngineUnavailable', child, hang) : outcome.reason;
 }
 
-function processClient(child: ChildProcess, lending: Lending): ProcessClient {
+function processClient(child: ChildProcess, lending: Lending, givenUp: AbortSignal): ProcessClient {
   const memoryWasShort = watchOomKills();
   const pending = new Map<number, PendingRequest>();
   let number = 0;
@@ -248,6 +271,7 @@ function processClient(child: ChildProcess, lending: Lending): ProcessClient {
     child.once('error', (cause) =>
       reject(new ThawError('EngineUnavailable', `cannot start the inference process: ${cause.message}`, { cause })),
     );
+    givenUp.addEventListener('abort', () => reject(givenUp.reason));
     child.once('close', (code, signal) => reject(exitError({ code, signal, stderr, memoryWasShort })));
   });
   // Racing each reply against `ended` would keep all replies in memory until the process exits.

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { it } from 'node:test';
 import { videoBlocks } from '@thaw/cli/doctor/self-test/check-compilation.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -60,13 +59,11 @@ it('the compilation check repeats a trial that ran out of memory once, and no ot
   assert.equal(await chosen(failing('EngineUnavailable')), 'bfloat16');
 });
 
-it('the compilation check falls back from a trial that hangs', async (context) => {
-  context.mock.timers.enable({ apis: ['setTimeout'] });
-  const hanging = async (signal: AbortSignal) => {
-    await Promise.all([once(signal, 'abort'), context.mock.timers.runAll()]);
-    throw new ThawError('OutOfMemory', 'killed');
-  };
-  assert.equal(await chosen(hanging), 'bfloat16');
+it('the compilation check falls back from a trial that hangs, unless its process still holds the GPU', async () => {
+  const hanging = (holdsGpu: boolean) => () =>
+    Promise.reject(new ThawError('TrainerHung', 'hung', { data: { holdsGpu } }));
+  assert.equal(await chosen(hanging(false)), 'bfloat16');
+  await assert.rejects(chosen(hanging(true)), { code: 'TrainerHung' });
 });
 
 it('an interrupted compilation check chooses no mode', async () => {

@@ -17,16 +17,14 @@ export interface Trial {
 export interface CompileCheck {
   readonly graph: Graph;
   readonly products?: MatmulPrecision | undefined;
-  /** Computes in a new process, which `signal` kills. Rejects if it fails, or if a repetition gives other results. */
+  /** Computes in a new process, which `signal` kills. Rejects if it fails or hangs, or if a repetition gives other results. */
   tryMode(mode: CompileMode, signal: AbortSignal): Promise<Trial>;
   readonly signal: AbortSignal;
 }
 
-/** A compiled trial takes about a minute. One that takes this long hangs. */
-const trialMinutesMax = 30;
 const reasonCharactersMax = 300;
 
-/** Rejects only if it is aborted, or with the error of the op-by-op trial, which no other mode would avoid. */
+/** Rejects if it is aborted, or with an error that no other mode would avoid, such as one of the op-by-op trial. */
 export async function chooseCompileMode(check: CompileCheck): Promise<CompileChoice> {
   const reference = await check.tryMode('off', check.signal);
   const { gpu } = reference;
@@ -57,17 +55,13 @@ export async function tryCompiled<T extends Trial>(
   mode: CompileMode,
   isRepeated = false,
 ): Promise<T | string> {
-  const timeout = new AbortController();
-  const timer = setTimeout(() => timeout.abort(), trialMinutesMax * 60_000);
   try {
-    return await check.tryMode(mode, AbortSignal.any([check.signal, timeout.signal]));
+    return await check.tryMode(mode, check.signal);
   } catch (thrown) {
     check.signal.throwIfAborted();
-    if (timeout.signal.aborted) return `it did not finish within ${trialMinutesMax} minutes`;
-    const { code, message } = toThawError(thrown);
+    const { code, message, data } = toThawError(thrown);
+    if (data.holdsGpu) throw thrown;
     if (!isRepeated && (code === 'OutOfMemory' || code === 'GpuOutOfMemory')) return tryCompiled(check, mode, true);
     return message.replace(/\s+/g, ' ').slice(0, reasonCharactersMax);
-  } finally {
-    clearTimeout(timer);
   }
 }

@@ -3,9 +3,11 @@
 import { readFile } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { observeEngine } from '../engine/create-engine.ts';
 import { loadWithKoffi } from '../engine/tensorflow/library.ts';
 import { fetchJob } from '../train/stage/job-context.ts';
-import type { TrialReply, TrialRequest } from './trial-process.ts';
+import { reportActivity } from '../watchdog/report-activity.ts';
+import { activityDescriptor, type TrialReply, type TrialRequest } from './trial-process.ts';
 import { tryJob } from './try-job.ts';
 
 async function run({ welcome, files, cacheDirectory, block, mode }: TrialRequest): Promise<TrialReply> {
@@ -26,5 +28,6 @@ const setParentDeathSignal = 1;
 loadWithKoffi('libc.so.6')('int prctl(int option, long signal)')(setParentDeathSignal, constants.signals.SIGKILL);
 // A signal to the whole process group must not look like a crash. The trainer ends this process.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
+observeEngine(reportActivity(activityDescriptor));
 process.on('disconnect', () => process.exit(0));
 process.on('message', async (request: TrialRequest) => process.send?.(await run(request)));

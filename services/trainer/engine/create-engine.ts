@@ -13,6 +13,7 @@ import { standardizationWeights } from '@thaw/graph/standardization.ts';
 import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
 import { compile, execute } from '../model/execute.ts';
 import type { ProgramParts } from './compiled-stage.ts';
+import type { DeviceObserver } from './device/device.ts';
 import { type Residency, residencyOf } from './device/residency.ts';
 import type {
   Engine,
@@ -40,14 +41,29 @@ const loaders: Readonly<Record<EngineKind, (options: EngineOptions) => Promise<E
   cpu: loadCpu,
 };
 
+export interface EngineObserver extends DeviceObserver {
+  /** Wraps the start of a GPU's driver, which a faulty GPU can block, and which may compile kernels. */
+  opening<T>(open: () => Promise<T>): Promise<T>;
+}
+
+let observer: EngineObserver | null = null;
+
+/** Reports the GPU calls of this process's engine from the first one on. Call it before createEngine(). */
+export function observeEngine(given: EngineObserver): void {
+  observer = given;
+}
+
 /** Opens the engine, once per process. Throws SetupMissing (no library) or EngineUnavailable (such as no GPU). */
 export async function createEngine(options: EngineOptions): Promise<Engine> {
-  const engineClass = await loaders[options.kind](options);
+  const open = () => loaders[options.kind](options);
+  const engineClass = await (observer && options.gpus > 0 ? observer.opening(open) : open());
   tf.enableProdMode();
   await tf.setBackend(options.kind);
   await tf.ready();
   invariant(tf.getBackend() === options.kind, `the backend is ${tf.getBackend()}, not ${options.kind}`);
   const isTensorflow = options.kind === 'tensorflow';
+  const device = isTensorflow ? tensorflowBackend().device : null;
+  if (device && observer) device.observer = observer;
   const compile = isTensorflow ? compileGraphs(tensorflowBackend(), options) : runEagerly;
   const upload = isTensorflow ? uploadToTensorflow : uploadCopy;
   const load = isTensorflow ? loadIntoTensorflow : uploadCopy;

@@ -21,6 +21,7 @@ import { openSamples } from '../data/open-samples.ts';
 import type { UnreadableSample } from '../data/row-source.ts';
 import { type IsSkipped, SkippedSamples, withoutSkipped } from '../data/skipped-samples.ts';
 import { uncheckedSamples } from '../data/unchecked-samples.ts';
+import { observeEngine } from '../engine/create-engine.ts';
 import type { EngineClass } from '../engine/engine.ts';
 import { hasDevice } from '../engine/tensorflow/load-tensorflow.ts';
 import { jobWorkload } from './job-workload.ts';
@@ -68,8 +69,8 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const { compile, engine: kind, gpus } = context.job.trainers;
   const compiles = compile && hasDevice({ kind, gpus });
   const choice = compiles ? await agreeOnCompileMode({ ...options, ...loader, link, welcome, context }) : null;
-  const open = () => openJobEngine(context, choice?.mode);
-  const loaded = { ...loader, ...(await (gpus > 0 ? asFirstDeviceCall(link, open) : open())) };
+  observeEngine({ ...link.board, opening: (open) => asFirstDeviceCall(link, open) });
+  const loaded = { ...loader, ...(await openJobEngine(context, choice?.mode)) };
   const { engine, model } = loaded;
   const loadBlock = unchecked.forChecks(loaded.loadBlock, blockSizeOf(context.graph) * loaded.reader.rowBytes);
   const { engineClass } = engine;
