@@ -3,9 +3,11 @@
 
 import { createHash } from 'node:crypto';
 import { cpus } from 'node:os';
+import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
 import { readManifest } from '@thaw/common/data/manifest-file.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { failedFilesMax, mayBeCausedBySample } from '@thaw/common/failures/policy.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { loaderLayout } from '@thaw/tasks/modalities/loader-layout.ts';
@@ -13,6 +15,7 @@ import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { cachedCopies } from '../cache/copy-level.ts';
 import { noFeatureCounts } from '../cache/feature-counts.ts';
 import type { LoadBlock } from '../cache/input-level.ts';
+import type { SampleRef } from '../cache/level.ts';
 import { openFeatureStore } from '../cache/open-store.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
 import { loaderPool } from '../data/loader-pool.ts';
@@ -34,8 +37,6 @@ export interface Preprocessor {
   leave(): Promise<void>;
 }
 
-/** A clip that cannot be encoded is skipped, but this many in a row are a fault of the node. */
-const failuresMax = 16;
 /** Without a model, nothing is gained by loading samples together. */
 const blockSize = 1;
 
@@ -82,7 +83,11 @@ export async function startPreprocessor(options: PreprocessorOptions): Promise<P
     blockSize,
     blocksAhead,
     comparedCopies: 0,
-    loadBlock: skippingFailures(loadBlock, format.rowBytes, log),
+    loadBlock: skippingFailures(loadBlock, {
+      rowBytes: format.rowBytes,
+      fileOf: ({ set, index }) => fileNameOf(columnsOf(manifest, set), index),
+      log,
+    }),
     wait: (work) => work,
     checkCanceled: async () => undefined,
   });
@@ -113,16 +118,24 @@ function originOfCpu(copyKey: string) {
   return { check, machine: check };
 }
 
-export function skippingFailures(loadBlock: LoadBlock, rowBytes: number, log: Pick<Logger, 'warn'>): LoadBlock {
-  let failures = 0;
+interface SkipOptions {
+  readonly rowBytes: number;
+  fileOf(ref: SampleRef): string;
+  readonly log: Pick<Logger, 'warn'>;
+}
+
+/** Leaves a clip to the trainers if its content may have caused the error, which would end every pod that takes it over. */
+export function skippingFailures(loadBlock: LoadBlock, { rowBytes, fileOf, log }: SkipOptions): LoadBlock {
+  const failedFiles = new Set<string>();
   return async (refs, following) => {
     try {
       const block = await loadBlock(refs, following);
-      failures = 0;
+      failedFiles.clear();
       return block;
     } catch (thrown) {
       const { code, message } = toThawError(thrown);
-      if (code !== 'Internal' || ++failures >= failuresMax) throw thrown;
+      for (const ref of refs) failedFiles.add(fileOf(ref));
+      if (!mayBeCausedBySample(code) || failedFiles.size >= failedFilesMax) throw thrown;
       log.warn({ reason: message }, 'this sample is left to the trainers');
       return { input: new Uint8Array(refs.length * rowBytes), present: refs.map(() => false) };
     }

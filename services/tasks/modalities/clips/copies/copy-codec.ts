@@ -10,7 +10,7 @@ import type { ClipFrames } from '../clip-frames.ts';
 import { frameBytesOf, pixelsOut, resizeFilters, sharpScaling } from '../frame-size.ts';
 import { type HdrTransfer, hdrToSrgb } from '../hdr-to-srgb.ts';
 import { totalFrames } from '../sampling.ts';
-import { type ColorSpace, colorFilters } from './color-space.ts';
+import { type ColorSpace, colorFilters, colorSpaceOf } from './color-space.ts';
 import { type ViewGrid, viewAt } from './copy-layout.ts';
 
 export interface CopyHeader {
@@ -38,7 +38,12 @@ const targetShares = [1, 0.8, 0.5, 0.2];
 /** A backbone's features react to faint texture in flat areas, which the preset would discard first. */
 const textureSettings = '8x8dct=1:aq-mode=1:aq-strength=1.4:dct-decimate=0:fast-pskip=0';
 
-export function encodeCopy({ header, pixels, stored, bytes }: CopyContent): Promise<Uint8Array> {
+/** Throws BadSample if the clip's content is at fault. */
+export function encodeCopy(content: CopyContent): Promise<Uint8Array> {
+  return blamingContent(() => encode(content));
+}
+
+function encode({ header, pixels, stored, bytes }: CopyContent): Promise<Uint8Array> {
   const copy = Buffer.alloc(bytes);
   const start = copy.write(`${JSON.stringify(header)}\n`);
   return decodingShells.use(async (shell) => {
@@ -49,7 +54,7 @@ export function encodeCopy({ header, pixels, stored, bytes }: CopyContent): Prom
       copy.set(stream, start);
       return copy;
     }
-    throw new Error(`the clip's frames do not fit in a copy of ${bytes} bytes`);
+    throw new CopyFailure(`the clip's frames do not fit in a copy of ${bytes} bytes`);
   });
 }
 
@@ -80,16 +85,23 @@ const batcher = new RequestBatcher<View, Buffer>(decodingShells, decodeViews, (w
   return waiting.filter(({ wanted }) => wanted.height === height && wanted.width === width).slice(0, runViewsMax);
 });
 
-/** Returns a view as [frames, height, width, 3] RGB bytes. */
+/** Returns a view as [frames, height, width, 3] RGB bytes. Throws BadSample if the clip's content is at fault. */
 export async function decodeCopy(copy: Uint8Array, wanted: ClipFrames): Promise<Uint8Array> {
+  const view = viewOf(copy, wanted);
+  const pixels = (await batcher.submit(view)) ?? (await blamingContent(() => decodeAlone(view)));
+  if (view.header.transfer !== null) hdrToSrgb(pixels, view.header.transfer);
+  return pixels;
+}
+
+function viewOf(copy: Uint8Array, wanted: ClipFrames): View {
   const start = copy.indexOf(0x0a) + 1;
   const header = JSON.parse(new TextDecoder().decode(copy.subarray(0, start))) as CopyHeader;
   // H.264 allows any number of zeros after a frame.
-  const view = { header, stream: copy.subarray(start), wanted };
-  const decodeAlone = async (shell: DecodingShell) => (await decodeViews(shell, [view]))[0] as Buffer;
-  const pixels = (await batcher.submit(view)) ?? (await decodingShells.use(decodeAlone));
-  if (header.transfer !== null) hdrToSrgb(pixels, header.transfer);
-  return pixels;
+  return { header, stream: copy.subarray(start), wanted };
+}
+
+function decodeAlone(view: View): Promise<Buffer> {
+  return decodingShells.use(async (shell) => (await decodeViews(shell, [view]))[0] as Buffer);
 }
 
 async function decodeViews(shell: DecodingShell, views: readonly View[]): Promise<Buffer[]> {
@@ -107,7 +119,8 @@ async function decodeViews(shell: DecodingShell, views: readonly View[]): Promis
     end += totalFrames(wanted) * frameBytesOf(wanted);
     return output.subarray(start, end);
   });
-  if (end !== output.length) throw new Error(`decoded ${output.length} bytes from compact copies; expected ${end}`);
+  if (end !== output.length)
+    throw new CopyFailure(`decoded ${output.length} bytes from compact copies; expected ${end}`);
   return clips;
 }
 
@@ -122,12 +135,38 @@ function viewFilters({ header: { grid, aspectRatio, colors }, wanted }: View): s
   ];
 }
 
-/** The input is Thaw's own, so a failure or a timeout is the machine's fault, and must not pass for a bad sample. */
 async function runOnCopies(shell: DecodingShell, options: readonly string[]): Promise<Buffer> {
-  const failure = (reason: string) => new Error(`ffmpeg failed on a compact copy: ${reason}`);
+  const failure = (reason: string) => new CopyFailure(`ffmpeg failed on a compact copy: ${reason}`);
   const { succeeded, output, stderr } = await shell.run([...logOptions, ...options]).catch((thrown: unknown) => {
     throw thrown instanceof BadSample ? failure(thrown.message) : thrown;
   });
   if (!succeeded) throw failure(firstErrorOf(stderr));
   return output;
+}
+
+/** A failure, crash or timeout of ffmpeg on Thaw's own input. It is the machine's fault until blamingContent() shows otherwise. */
+class CopyFailure extends Error {}
+
+/**
+ * Blames the clip only if it fails before and after this machine has processed a control clip. Blaming the machine instead
+ * would remove every trainer that takes over the clip, and blaming the clip at once would let a faulty machine drop samples.
+ */
+async function blamingContent<T>(attempt: () => Promise<T>): Promise<T> {
+  try {
+    return await attempt();
+  } catch (thrown) {
+    if (!(thrown instanceof CopyFailure)) throw thrown;
+  }
+  await processControlClip();
+  return attempt().catch((thrown: unknown) => {
+    throw thrown instanceof CopyFailure ? new BadSample(thrown.message) : thrown;
+  });
+}
+
+async function processControlClip(): Promise<void> {
+  const stored = { width: 64, height: 64, resize: 'squash', sampling: 'uniform', frames: 2, segments: 1 } as const;
+  const grid = { views: 1, hop: 0, stride: 1 };
+  const header = { grid, aspectRatio: 1, colors: colorSpaceOf(''), transfer: null };
+  const pixels = Uint8Array.from({ length: 1.5 * stored.width * stored.height * stored.frames }, (_, i) => i % 251);
+  await decodeAlone(viewOf(await encode({ header, pixels, stored, bytes: 2 ** 16 }), stored));
 }
