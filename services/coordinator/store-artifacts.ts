@@ -13,6 +13,7 @@ import { adapterKernels } from '@thaw/graph/adapters/adapters.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
+import { checkedTestStride, defersTestSet } from '@thaw/job/remote-data.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from './adapters/blob-store.ts';
 
@@ -34,6 +35,7 @@ export async function storeArtifacts(prepared: PreparedJob, storing: StoreOption
   for (const values of weightBlobs(graph, weights)) weightsDigests.push(await storeWeights(values, storing));
   return {
     ...plan,
+    ...(defersTestSet(job) && { checkedTestSamples: Math.ceil(plan.samples.test / checkedTestStride) }),
     artifacts: {
       job: await blobs.put(canonicalJson(job)),
       graph: await blobs.put(canonicalJson(graph)),

@@ -46,6 +46,8 @@ export interface JobPlan extends BadSampleLimit {
   readonly usesAllTrainers?: true;
   /** The number of chunks of the extraction pass. A plan of an earlier release has none, and skips the pass. */
   readonly chunks?: number;
+  /** The number of test samples that the pass reads, if it leaves out most of them. */
+  readonly checkedTestSamples?: number;
   /** Absent if the backbone's depth and the head are fixed. */
   readonly headSearch?: HeadSearchPlan;
   /** Set once the estimates are those of the model that the head search has chosen. */

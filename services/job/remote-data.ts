@@ -20,10 +20,7 @@ export function defersTestSet(job: ResolvedJob): boolean {
   return hasRemoteData(job) && job.stages.at(-1)?.readsCopies === true;
 }
 
-/**
- * The pass reads one in this many samples of a deferred test set. That exceeds the default limit on bad samples, so an
- * unreadable set fails the job early.
- */
+/** The pass reads one in this many samples of a deferred test set, so that an unreadable set fails the job early. */
 export const checkedTestStride = 12;
 
 /**

@@ -25,6 +25,17 @@ export function badSamplesAllowed({ maxBadSamples, badSampleFloor = 0 }: BadSamp
   return Math.floor(Math.max(byFraction, Math.min(badSampleFloor, floorFractionMax * samples)));
 }
 
+/**
+ * Maximum number of bad samples in an evenly spread `part` of `samples`: the same fraction, plus two standard errors, so
+ * that chance rarely fails a set that is within its limit. One or two bad samples prove nothing.
+ */
+export function badSamplesAllowedInPart(limit: BadSampleLimit, samples: number, part: number): number {
+  const allowed = badSamplesAllowed(limit, samples);
+  const fraction = allowed / samples;
+  const standardError = Math.sqrt(part * fraction * (1 - fraction));
+  return Math.min(allowed, Math.max(2, Math.floor(part * fraction + 2 * standardError)));
+}
+
 /** Formats the limit for a set of `samples`: "5 %", or a count if the floor allows more. */
 export function allowedText(limit: BadSampleLimit, samples: number): string {
   const allowed = badSamplesAllowed(limit, samples);

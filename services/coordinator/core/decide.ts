@@ -28,7 +28,7 @@ import { reconcileMembers } from './pauses/regroup.ts';
 import { onRestored } from './pauses/resume.ts';
 import { onSuspend, onTrainingStopped, onUnsuspend } from './pauses/suspending.ts';
 import { onReport } from './reports.ts';
-import { countBadSamples, recountBadSamples } from './stages/bad-samples.ts';
+import { onBadSamples, recountBadSamples } from './stages/bad-samples.ts';
 import { onStagesFound } from './stages/stage-reuse.ts';
 import { record } from './state/event-log.ts';
 import { type CoreEvent, type Decision, followedBy } from './state/events.ts';
@@ -71,7 +71,7 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
     case 'cacheProblem':
       return onCacheProblem(state, now, event.from, event.message);
     case 'badSamples':
-      return countBadSamples(state, now, event.samples);
+      return onBadSamples(state, now, event.samples);
     case 'badSamplesChanged':
       return recountBadSamples(state, now, event);
     case 'stagesFound':

@@ -26,7 +26,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
   const fresh = initialState(plan, { uid: state.uid, runToken, coordinatorId: state.coordinatorId, term: state.term });
   const { term, write, engine, generation, directivesIssued, syncPointsIssued, eventSequence, outbox, featureGain } =
     state;
-  const { engineChange, progress, head, fallbackWaitSeconds } = state;
+  const { engineChange, progress, head, fallbackWaitSeconds, badCheckedTestSamples } = state;
   // A run that may get another engine checks it again.
   const resumedMode = plan.allowsEngineChange ? undefined : resumedCompilation(state);
   const compilation = runToken === state.runToken ? state.compilation : resumedMode;
@@ -52,6 +52,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
     ...(isSameProcess && state.hasSlowExchangeLogged && { hasSlowExchangeLogged: true }),
     ...(runToken === state.runToken && state.faults && { faults: state.faults }),
     ...(runToken === state.runToken && fallbackWaitSeconds && { fallbackWaitSeconds }),
+    ...(isSameProcess && badCheckedTestSamples && { badCheckedTestSamples }),
     ...(isSameProcess && { wanted: state.wanted, members: state.members }),
     ...(isStillSuspended && { suspended: state.suspended, phase: 'Suspended' as const }),
     ...(isStillSuspended && state.paused && { paused: state.paused }),

@@ -82,3 +82,37 @@ it('a badSamples event lists at most 12 KiB of samples, and gives only a count f
     { kind: 'badSamples', samples, more: 1 },
   ]);
 });
+
+for (const [what, test, unreadable, fails] of [
+  ['6.1 % of a large test set', 25_000, 127, true],
+  ['5 % of a large test set', 25_000, 104, false],
+  ['a fifth of a small test set', 240, 4, true],
+  ['the only checked sample of a tiny test set', 12, 1, false],
+] as const) {
+  it(`a job ${fails ? 'fails' : 'continues'} if its pass cannot read ${what}`, () => {
+    const samples = { train: 100, validation: 20, test };
+    const plan = aPlan({
+      maxBadSamples: 0.05,
+      badSampleFloor: 5,
+      samples,
+      chunks: 4,
+      checkedTestSamples: Math.ceil(test / 12),
+    });
+    const play = new JobDriver(plan).gather(2);
+    assert.equal(play.kind(), 'pass');
+    for (let i = 0; i < unreadable; i++)
+      play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples: [{ ...bad(`${i}.mp4`), split: 'test' }] });
+    assert.equal(play.state.failure?.code, fails ? 'TooManyBadSamples' : undefined);
+  });
+}
+
+it('test samples that were found outside the pass are compared with the whole set', () => {
+  const play = training(2, {
+    maxBadSamples: 0.05,
+    samples: { train: 100, validation: 20, test: 240 },
+    checkedTestSamples: 20,
+  });
+  const samples = Array.from({ length: 12 }, (_, i) => ({ ...bad(`${i}.mp4`), split: 'test' }));
+  play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples });
+  assert.equal(play.state.failure, null);
+});

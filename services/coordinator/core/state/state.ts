@@ -118,6 +118,8 @@ export interface JobState {
   /** The job's progress when it was suspended at its pause point. Absent after it resumes, and in other jobs. */
   readonly paused?: Paused;
   readonly badSamples: BadSamples;
+  /** The unreadable ones of `plan.checkedTestSamples`. Absent if there are none. */
+  readonly badCheckedTestSamples?: number;
   /** The fitted temperature; absent until it is fitted, and in jobs that do not ask for it. */
   readonly calibration?: Calibration;
   /** Decision threshold of each label. Absent until chosen, and in jobs without thresholds. */
