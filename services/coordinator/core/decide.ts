@@ -9,7 +9,7 @@ import { onCheckpointStored, onCheckpointTaken, requestCheckpoint } from './chec
 import { isAllStored, onStop } from './checkpoints/stopping.ts';
 import { onTookOver } from './checkpoints/take-over.ts';
 import { onExtracted } from './extraction/pass.ts';
-import { onCompileChecked, settleCompileMode } from './membership/compilation.ts';
+import { onCompileChecked, onFallbackWaited, settleCompileMode } from './membership/compilation.ts';
 import { cancel, failWith } from './membership/failing.ts';
 import {
   memberOf,
@@ -28,7 +28,7 @@ import { reconcileMembers } from './pauses/regroup.ts';
 import { onRestored } from './pauses/resume.ts';
 import { onSuspend, onTrainingStopped, onUnsuspend } from './pauses/suspending.ts';
 import { onReport } from './reports.ts';
-import { countBadSamples, recountBadSamples } from './stages/bad-samples.ts';
+import { onBadSamples, recountBadSamples } from './stages/bad-samples.ts';
 import { onStagesFound } from './stages/stage-reuse.ts';
 import { record } from './state/event-log.ts';
 import { type CoreEvent, type Decision, followedBy } from './state/events.ts';
@@ -66,10 +66,12 @@ function dispatch(state: JobState, event: CoreEvent, now: number): Decision {
       return noEffects(withSlowdowns(state, event.slowdowns));
     case 'compileChecked':
       return onCompileChecked(state, event.from, event.choice);
+    case 'fallbackWaited':
+      return onFallbackWaited(state, event.seconds);
     case 'cacheProblem':
       return onCacheProblem(state, now, event.from, event.message);
     case 'badSamples':
-      return countBadSamples(state, now, event.samples);
+      return onBadSamples(state, now, event.samples);
     case 'badSamplesChanged':
       return recountBadSamples(state, now, event);
     case 'stagesFound':

@@ -63,6 +63,8 @@ export interface JobState {
   readonly engine: JobEngine | null;
   /** Absent until a trainer has run the compilation check, and in jobs that do not compile. */
   readonly compilation?: CompileChoice;
+  /** How long a fallback has waited for a second check, under all coordinators of this run. */
+  readonly fallbackWaitSeconds?: number;
   /** The first change to an engine with different results. Absent while the run is reproducible. */
   readonly engineChange?: EngineChange;
   /** True once the stage cache lookup is done. Training waits for it. */
@@ -118,6 +120,8 @@ export interface JobState {
   /** The job's progress when it was suspended at its pause point. Absent after it resumes, and in other jobs. */
   readonly paused?: Paused;
   readonly badSamples: BadSamples;
+  /** The unreadable ones of `plan.checkedTestSamples`. Absent if there are none. */
+  readonly badCheckedTestSamples?: number;
   /** The fitted temperature; absent until it is fitted, and in jobs that do not ask for it. */
   readonly calibration?: Calibration;
   /** Decision threshold of each label. Absent until chosen, and in jobs without thresholds. */
