@@ -1,4 +1,4 @@
-// A LoRA stage with a ruinous learning rate, on a model whose adapters move down with the head search.
+// A LoRA stage with a ruinous learning rate, after a head search.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
