@@ -1,4 +1,4 @@
-// Plans the video guide's job for 250,000 videos in a simulated bucket, on one A100 with eight cores. Nothing is trained.
+// Plans the video guide's job for 250,000 videos in a simulated bucket, on 1, 8 and 32 A100s with eight cores each. Nothing is trained.
 // The decoding times are those that the `copies` benchmark has measured on real 720p videos.
 
 import assert from 'node:assert/strict';
@@ -14,6 +14,7 @@ import type { CopiesResult } from '../video/copies.ts';
 import { withBucket } from './scenarios.ts';
 
 export interface VideoPlanResult extends GpuJobTime {
+  readonly gpus: number;
   readonly clips: number;
   /** The bytes of the compact copies. */
   readonly storedBytes: number;
@@ -44,6 +45,10 @@ export async function benchVideoPlan(): Promise<VideoPlanResult[]> {
     copySeconds: { making: copies.passSeconds - copies.epochSeconds, reading: copies.epochSeconds },
   };
   const work = sampleWork(prepared, hardware);
-  const time = gpuJobTime(prepared, { ...hardware, gpus: 1, placement: 'nodes', work });
-  return [{ clips: dataset.clips, storedBytes: work.copying.storedBytes, ...time }];
+  return [1, 8, 32].map((gpus) => ({
+    gpus,
+    clips: dataset.clips,
+    storedBytes: work.copying.storedBytes,
+    ...gpuJobTime(prepared, { ...hardware, gpus, placement: 'nodes', work }),
+  }));
 }

@@ -31,9 +31,9 @@ export const videoLoraCases: Readonly<Record<string, readonly [title: string, ..
   'five-times': ['1 block at five times the rate', ...shallow, 'train.optimizer.adam.learningRate=0.005'],
   ...Object.fromEntries(
     [1, 2, 3].flatMap((seed) => {
-      const fields = [...shallow, 'data.shards=16', 'epochs=5', `train.seed=${seed}`];
+      const fields = [...shallow, 'data.shards=16', `train.seed=${seed}`];
       return [
-        [`overlapped-${seed}`, [`1 block, 16 shards, 5 epochs, seed ${seed}: overlapped`, ...fields]],
+        [`overlapped-${seed}`, [`1 block, 16 shards, seed ${seed}: overlapped`, ...fields]],
         [`synchronous-${seed}`, ['the same with synchronous steps', ...fields, 'train.localSteps=1']],
       ];
     }),

@@ -76,6 +76,7 @@ it('a large job overlaps its steps on more shards, and its head keeps its batch'
   assert.deepEqual(await batchesOf(20_000, 'train.microBatch=4'), [16, 64, 4, 4, 1e-3]);
   assert.deepEqual(await batchesOf(20_000, 'defaults=6'), [16, 64, 2, 4, 1e-3]);
   assert.deepEqual(await batchesOf(20_000, 'data.shards=128'), [128, 256, 2, true, 7.1e-4]);
+  assert.equal((await prepare(1000, 'data.shards=16')).job.stages[1]?.overlapsSteps, true);
   assert.deepEqual(await batchesOf(1000), [8, 16, 2, undefined, 1e-3]);
 });
 

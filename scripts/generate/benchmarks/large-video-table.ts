@@ -83,31 +83,36 @@ function headTable(results: readonly LargeVideoResult[]): string {
 }
 
 export function videoPlanTable(results: readonly VideoPlanResult[]): string {
-  const { startSeconds, passSeconds, preprocessing, stages, endSeconds, storedBytes, seconds, gpuHours } = found(
-    results,
-    () => true,
-  );
-  const longest = Math.max(...Object.values(passSeconds));
-  const [limit] = found(Object.entries(passSeconds), ([, time]) => time === longest);
+  const { passSeconds, preprocessing, stages, storedBytes } = found(results, () => true);
+  const passOf = (one: VideoPlanResult): number => Math.max(...Object.values(one.passSeconds));
+  const [limit] = found(Object.entries(passSeconds), ([, time]) => time === Math.max(...Object.values(passSeconds)));
+  const times = (secondsOf: (one: VideoPlanResult) => number): string[] =>
+    results.map(secondsOf).map((seconds) => (seconds < 3600 ? `${Math.ceil(seconds / 60)} min` : hours(seconds)));
   const stageRows = stages.map((stage, index) => [
     `Stage \`${stage.name}\``,
-    hours(stage.seconds - (index === 0 ? longest : 0)),
+    ...times((one) => Number(one.stages[index]?.seconds) - (index === 0 ? passOf(one) : 0)),
     stage.bottleneck,
     `${gigabytes(stage.input.fetchedBytes)} per epoch`,
   ]);
   return tableOf(
-    ['Part', 'Time', 'Bottleneck', 'Workspace traffic'],
+    [
+      'Part',
+      ...results.map(({ gpus }) => (gpus === 1 ? '1 GPU' : `${gpus} GPUs`)),
+      'Bottleneck on one GPU',
+      'Its workspace traffic',
+    ],
     [
       [
         `Preprocessing, without a GPU: ${Math.round(preprocessing?.coreHours ?? 0)} core hours on ${preprocessing?.pods} pods`,
-        hours(preprocessing?.seconds ?? 0),
+        ...times((one) => one.preprocessing?.seconds ?? 0),
         'decoding',
         `${gigabytes(storedBytes)} written`,
       ],
-      ['Feature extraction', hours(longest), limit === 'frozenLayers' ? 'frozen layers' : limit, ''],
+      ['Feature extraction', ...times(passOf), limit === 'frozenLayers' ? 'frozen layers' : limit, ''],
       ...stageRows,
-      ['Startup, test and export', hours(startSeconds + endSeconds), '', ''],
-      [`**Total: ${gpuHours.toFixed(1)} GPU hours**`, hours(seconds), '', ''],
+      ['Startup, test and export', ...times((one) => one.startSeconds + one.endSeconds), '', ''],
+      ['**Whole job**', ...times((one) => one.seconds), '', ''],
+      ['**GPU hours**', ...results.map(({ gpuHours }) => gpuHours.toFixed(1)), '', ''],
     ],
   );
 }

@@ -68,7 +68,9 @@ export const loraHeadRate: StageRule = {
   },
 };
 
-export function loraMicroBatch({ spec: { task, train, data }, trainSamples, ...facts }: ScheduleFacts): number {
+export type MicroBatchFacts = Pick<ScheduleFacts, 'spec' | 'trainSamples' | 'microBatchMax'>;
+
+export function loraMicroBatch({ spec: { task, train, data }, trainSamples, ...facts }: MicroBatchFacts): number {
   const { microBatchMax = modalityOf(task).opensFiles ? microBatchMin : defaultMicroBatch } = facts;
   const fitted = Math.floor(trainSamples / baseShards(data) / fineTuningBatch.epochSteps);
   return train.microBatch ?? Math.max(microBatchMin, Math.min(defaultMicroBatch, microBatchMax, fitted));

@@ -1,12 +1,10 @@
 // The LoRA stage of a large video job hides each all-reduce behind the next step (ADR 53). Its step has the clips of a
 // round of local steps, but each micro-batch in a shard of its own, so that the work divides among more GPUs.
 
-import type { StageFacts } from '../job-facts.ts';
 import { baseShards, defaultShards } from '../schema/data.ts';
-import type { JobSpec } from '../schema/job.ts';
 import type { Batch, BatchFacts } from './batch-rules.ts';
 import { hasClips } from './input-rules.ts';
-import { hasLoraPreset } from './lora-preset.ts';
+import { hasLoraPreset, loraMicroBatch, type MicroBatchFacts } from './lora-preset.ts';
 import { isInVersion, type Rule } from './rule.ts';
 
 const shardFactor = 4;
@@ -22,7 +20,8 @@ export const videoShards: Rule<Batch, BatchFacts> = {
   why: 'GPUs then do not wait for the all-reduce, and more numbers of them divide the work evenly.',
   yieldsTo: [{ field: 'train.localSteps' }],
   apply: (batch, facts) =>
-    batch.shards > baseShards(facts.spec.data) && overlapsSteps({ ...facts, ...batch })
+    batch.shards > baseShards(facts.spec.data) &&
+    overlapsSteps({ ...facts, ...batch, trainSamples: facts.labels?.values.length ?? 0 })
       ? { ...batch, shards: shardFactor * batch.shards }
       : batch,
 };
@@ -32,14 +31,14 @@ export function overlappedRateFactor(batchSize: number): number {
   return Math.min(1, Math.sqrt(fullRateBatchMax / batchSize));
 }
 
-interface OverlapFacts extends Pick<StageFacts, 'microBatchMax'> {
-  readonly spec: JobSpec;
+interface OverlapFacts extends MicroBatchFacts {
   readonly shards: number;
 }
 
-export function overlapsSteps({ spec, shards, microBatchMax = microBatch }: OverlapFacts): boolean {
+export function overlapsSteps(facts: OverlapFacts): boolean {
+  const { spec, shards } = facts;
   const isVideoLora = hasClips(spec) && hasLoraPreset(spec) && isInVersion(videoShards, spec);
-  const isOpen = spec.train.localSteps === undefined && (spec.train.microBatch ?? microBatchMax) <= microBatch;
+  const isOpen = spec.train.localSteps === undefined && loraMicroBatch(facts) <= microBatch;
   return isVideoLora && isOpen && shards >= 2 * defaultShards;
 }
 
