@@ -41,7 +41,7 @@ describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, ()
     const [left, right, top] = points;
     assert.deepEqual([left.name, right.name, top.name], ['left', 'right', 'top']);
     assert.ok(left.x < top.x && top.x < right.x && top.y < left.y, JSON.stringify(points));
-    assert.equal((await readdir(path.join(folder, 'drawn'))).length, 1);
+    assert.equal((await readdir(path.join(folder, 'drawn'))).filter((name) => name.endsWith('.png')).length, 1);
   });
 
   it("thaw evaluate rejects a dataset whose keypoint names differ from the model's", async () => {
@@ -63,7 +63,7 @@ describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, ()
       decodeCocoRle(segmentation.counts).reduce((sum, count, i) => sum + (i % 2) * count, 0),
       area,
     );
-    const [file = ''] = await readdir(path.join(folder, 'masks'));
+    const [file = ''] = (await readdir(path.join(folder, 'masks'))).filter((name) => name.endsWith('.png'));
     const pixels = await sharp(path.join(folder, 'masks', file))
       .extractChannel(0)
       .raw()

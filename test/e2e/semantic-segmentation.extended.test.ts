@@ -73,7 +73,7 @@ describe('object detection and semantic segmentation', { skip: await skipWithout
       assert.ok(['disc', 'square'].includes(name) && score >= 0.3);
       assert.ok(left >= 0 && top >= 0 && left + width <= shapeWidth && top + height <= shapeHeight);
     }
-    assert.equal((await readdir(path.join(folder, 'drawn'))).length, 60);
+    assert.equal((await readdir(path.join(folder, 'drawn'))).filter((name) => name.endsWith('.png')).length, 60);
   });
 
   it('a segmentation model learns a synthetic task, and `thaw evaluate` reports a similar mean IoU', async () => {

@@ -2,12 +2,14 @@
 // with owner-only permissions.
 
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
 import { type KeyPair, makeAuthority, makeCertificate } from '@thaw/common/certificates/make-certificates.ts';
 import { certificateFiles } from '@thaw/common/certificates/read-certificates.ts';
 import { type Role, roles } from '@thaw/common/certificates/role.ts';
 import { messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { writeAtomicWith } from '@thaw/common/system/write-file.ts';
+import { markOutputs } from '@thaw/datasets/own-outputs/output-marks.ts';
 
 export interface CertificatesOptions {
   /** UID of the job that the roles are bound to, or null for any job. */
@@ -39,6 +41,12 @@ export async function writeCertificates(
   try {
     await mkdir(folder, { recursive: true });
     const existing = await readAuthority(folder);
+    const files = ['ca' as const, ...roles].flatMap((role) => Object.values(certificateFiles(folder, role)));
+    if (!existing)
+      await markOutputs(
+        folder,
+        files.map((file) => ({ kind: 'other', name: path.basename(file) })),
+      );
     const authority = existing ?? (await makeAuthority({ from: now, days: authorityDays }));
     if (!existing) await writePair(folder, 'ca', authority);
     const created: (Role | 'ca')[] = existing ? [] : ['ca'];

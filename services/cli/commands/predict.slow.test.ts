@@ -203,7 +203,7 @@ it('thaw predict shows the best detection score if no object reaches the confide
   const world = await predict('boxes/out', 'boxes/shapes/000.png', '--score', '0.9', '--draw', 'drawn');
   assert.match(world.stdoutText(), /\nboxes\/shapes\/000\.png +\(nothing\) +best score 0\.\d+\n$/);
   assert.match(world.stderrText(), /^no detection .* 0\.9 .*--score 0\.\d+\n$/);
-  assert.deepEqual([await readdir(path.join(folder, 'drawn')), left()], [['000.png'], []]);
+  assert.deepEqual([(await readdir(path.join(folder, 'drawn'))).sort(), left()], [['.thaw-outputs', '000.png'], []]);
   await cp(path.join(folder, 'boxes/shapes/000.png'), path.join(folder, 'photos/000.png'));
   const drawInside = (name: string) => predict('boxes/out', 'photos', '--json', '--draw', `photos/${name}`);
   assert.equal((await drawInside('drawn')).stdoutText(), (await drawInside('drawn')).stdoutText());

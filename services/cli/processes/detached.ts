@@ -5,6 +5,7 @@ import { open, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder } from '@thaw/common/system/write-file.ts';
+import { markOutputs } from '@thaw/datasets/own-outputs/output-marks.ts';
 import { watchSignals } from '@thaw/terminal/command/signals.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 
@@ -22,6 +23,8 @@ export type Detached =
 export async function startDetached({ argv, cwd, env }: World, log: string): Promise<Detached> {
   await makeFolder(path.dirname(log));
   const file = await open(log, 'a+').catch(failStorage(log, "writing the run's log"));
+  // The run lists its dataset before it has the output folder that identifies the log.
+  await markOutputs(path.dirname(log), [{ kind: 'other', name: path.basename(log) }]);
   const { size } = await file.stat();
   const child = spawn(
     process.execPath,

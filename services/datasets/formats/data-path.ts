@@ -1,5 +1,5 @@
 // A dataset path: a file or a folder. A folder is walked only once, however many formats inspect it. The walk skips
-// hidden and system files.
+// hidden and system files, and Thaw's own outputs.
 
 import path from 'node:path';
 import { TextList } from '@thaw/common/data/columns.ts';
@@ -7,11 +7,13 @@ import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
+import { type DatasetListing, withoutOutputs } from '../own-outputs/without-outputs.ts';
 import { storageOf } from '../storage/mounts.ts';
 import type { FolderListing, WalkOptions } from '../storage/storage.ts';
 import { expandPath } from './brace-expansion.ts';
 
-type PathOptions = Pick<DataPath, 'field' | 'isFile'> & Partial<Pick<DataPath, 'keepsLost' | 'onListed'>>;
+type PathOptions = Pick<DataPath, 'field' | 'isFile'> &
+  Partial<Pick<DataPath, 'keepsLost' | 'needsLabels' | 'onListed'>>;
 
 export class DataPath {
   /** Absolute path. */
@@ -21,17 +23,20 @@ export class DataPath {
   readonly isFile: boolean;
   /** Whether to list broken links as files, for callers that report errors per file. */
   readonly keepsLost: boolean;
+  /** Whether predictions are listed if the folder has no other labels. */
+  readonly needsLabels: boolean;
   readonly onListed: WalkOptions['onListed'];
-  #listing: Promise<FolderListing> | undefined;
+  #listing: Promise<DatasetListing> | undefined;
   #above: DataPath | undefined;
   #unfiltered: DataPath | undefined;
   #filter = (listing: FolderListing): FolderListing => listing;
 
-  constructor(location: string, { field, isFile, keepsLost = false, onListed }: PathOptions) {
+  constructor(location: string, { field, isFile, keepsLost = false, needsLabels = true, onListed }: PathOptions) {
     this.location = location;
     this.field = field;
     this.isFile = isFile;
     this.keepsLost = keepsLost;
+    this.needsLabels = needsLabels;
     this.onListed = onListed;
   }
 
@@ -84,9 +89,12 @@ export class DataPath {
   }
 
   /** Lists the folder recursively. Throws SourceNotFound or DataInvalid. */
-  listing(): Promise<FolderListing> {
+  listing(): Promise<DatasetListing> {
     this.#listing ??=
-      this.#unfiltered?.listing().then(this.#filter) ?? storageOf(this.location).walk(this.location, this);
+      this.#unfiltered?.listing().then(this.#filter) ??
+      storageOf(this.location)
+        .walk(this.location, this)
+        .then((walked) => withoutOutputs(this.location, walked, this.needsLabels));
     return this.#listing;
   }
 }

@@ -7,6 +7,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import { outputWarnings } from '../own-outputs/without-outputs.ts';
 import type { SampleListing } from '../sample-list.ts';
 import { InputLedger } from './accounting/input-ledger.ts';
 import { withInvalidRows } from './accounting/invalid-rows.ts';
@@ -112,12 +113,13 @@ export async function findData(given: DataPath, options: SampleReadOptions): Pro
       const listed = await withInvalidRows(ledger, found.read);
       ledger.describe({ format: format.title });
       const folder = found.folder ?? dataPath;
+      const ofOutputs = folder.isFile ? [] : outputWarnings(folder.location, await folder.unfiltered.listing());
       if (!folder.isFile) {
         const { files } = await folder.listing();
         accountForFiles({ root: folder.location, files, samples: listed.samples.files }, ledger);
       }
       listed.samples.labelForm ??= writer?.name;
-      return { ...listed, warnings: [...columnWarnings, ...listed.warnings] };
+      return { ...listed, warnings: [...ofOutputs, ...columnWarnings, ...listed.warnings] };
     };
     return { ...found, read, files: () => filesOf(found, dataPath) };
   }

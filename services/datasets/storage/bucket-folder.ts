@@ -13,16 +13,18 @@ import { listFolder } from '@thaw/fetching/list-folder.ts';
 import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { pMapIterable } from 'p-map';
 import { parentOf } from '../formats/shared/path-parts.ts';
+import { isOutputTrace } from '../own-outputs/output-marks.ts';
 import { framesOf } from '../remote/frame-objects.ts';
 import { withHeaderCopy } from '../remote/local-copy.ts';
 import { faultCheckAmong, type IsObjectFault } from '../remote/object-faults.ts';
 import { filesOf } from '../remote/remote-files.ts';
 import { mountedPath } from './mounts.ts';
 import { type ObjectFacts, ObjectFolder } from './object-tree.ts';
-import { type FolderListing, isSystemEntry, type RangeReader, type Storage } from './storage.ts';
+import { isSystemEntry, type RangeReader, type Storage, type WalkedFolder } from './storage.ts';
 
 export interface BucketOptions extends WithDownloadListener {
   /** The job field to name in errors. */
@@ -160,17 +162,19 @@ export class BucketFolder implements Storage {
     return location;
   }
 
-  async walk(location: string): Promise<FolderListing> {
-    const [files, folders]: [TextList, string[]] = [new TextList(), []];
+  async walk(location: string): Promise<WalkedFolder> {
+    const [files, folders, traced]: [TextList, string[], Set<string>] = [new TextList(), [], new Set()];
     const visit = (above: string): void => {
       for (const { name, isFolder } of this.entriesOf(`${location}/${above}`) ?? []) {
-        if (isSystemEntry(name)) continue;
+        const isRun = isFolder && this.kindOf(resultFiles(`${location}/${above}${name}`).jobMark) !== null;
+        if (isRun || isOutputTrace(name)) traced.add(above.slice(0, -1));
+        if (isRun || isSystemEntry(name)) continue;
         (isFolder ? folders : files).push(above + name);
         if (isFolder) visit(`${above}${name}/`);
       }
     };
     visit('');
-    return { files, folders };
+    return { files, folders, traced: [...traced] };
   }
 
   async stat(file: string) {

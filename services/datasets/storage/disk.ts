@@ -10,7 +10,8 @@ import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { withReader } from '@thaw/tasks/modalities/read-content.ts';
 import { settledMilliseconds } from '../digests/digest-files.ts';
-import { type Entry, type FolderListing, isSystemEntry, type Storage, type WalkOptions } from './storage.ts';
+import { isOutputTrace } from '../own-outputs/output-marks.ts';
+import { type Entry, isSystemEntry, type Storage, type WalkedFolder, type WalkOptions } from './storage.ts';
 
 const { jobMark } = resultFiles('');
 
@@ -50,20 +51,21 @@ function orNull<T>(work: () => T): T | null {
   }
 }
 
-async function walk(root: string, options: WalkOptions): Promise<FolderListing> {
-  const [files, folders]: [TextList, string[]] = [new TextList(), []];
+async function walk(root: string, options: WalkOptions): Promise<WalkedFolder> {
+  const [files, folders, traced]: [TextList, string[], string[]] = [new TextList(), [], []];
   /**
    * `above` contains the real paths of the ancestors, to detect symbolic link cycles.
    * Returns whether the folder has only outputs, like `out` in `out/NAME`.
    */
   const visit = async (folder: string, above: readonly string[]): Promise<boolean> => {
     const target = path.join(root, folder);
-    const entries = await checkedEntries(target, options);
+    const { entries, isTraced } = await checkedEntries(target, options);
+    if (isTraced) traced.push(folder);
     const real = await realpath(target);
     if (above.includes(real))
       throw new ThawError('DataInvalid', `${options.field}: the link ${target} forms a cycle back to ${real}`);
     const listedBefore = files.length + folders.length;
-    for (const { name, isFolder } of withoutOutputs(target, entries)) {
+    for (const { name, isFolder } of withoutRuns(target, entries)) {
       const found = folder === '' ? name : `${folder}/${name}`;
       (isFolder ? folders : files).push(found);
       if (isFolder && (await visit(found, [...above, real]))) folders.pop();
@@ -72,18 +74,18 @@ async function walk(root: string, options: WalkOptions): Promise<FolderListing> 
     return entries.length > 0 && files.length + folders.length === listedBefore;
   };
   await visit('', []);
-  return { files, folders };
+  return { files, folders, traced };
 }
 
 /** A detached run has its log next to its output folder. */
-function withoutOutputs(folder: string, entries: readonly Entry[]): Entry[] {
+function withoutRuns(folder: string, entries: readonly Entry[]): Entry[] {
   const outputs = entries.filter(({ name, isFolder }) => isFolder && existsSync(path.join(folder, name, jobMark)));
   const names = new Set(outputs.flatMap(({ name }) => [name, `${name}.log`]));
   return entries.filter(({ name }) => !names.has(name));
 }
 
 /** Returns a folder's entries in byte order, without system entries. */
-async function checkedEntries(folder: string, { field, keepsLost }: WalkOptions): Promise<Entry[]> {
+async function checkedEntries(folder: string, { field, keepsLost }: WalkOptions) {
   const entries = await readdir(folder, { withFileTypes: true }).catch((cause: NodeJS.ErrnoException) => {
     throw new ThawError('SourceNotFound', `${field}: the folder ${folder} cannot be read (${cause.code})`, { cause });
   });
@@ -96,7 +98,7 @@ async function checkedEntries(folder: string, { field, keepsLost }: WalkOptions)
       : entry.isDirectory();
     listed.push({ name: entry.name, isFolder });
   }
-  return listed;
+  return { entries: listed, isTraced: entries.some(({ name }) => name.startsWith('.') && isOutputTrace(name)) };
 }
 
 interface EntryContext {

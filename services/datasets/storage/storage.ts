@@ -14,7 +14,7 @@ export interface Storage {
   /** The location without symbolic links. */
   realPath(location: string): string;
   /** Lists a folder recursively, without system entries. Throws SourceNotFound or DataInvalid. */
-  walk(folder: string, options: WalkOptions): Promise<FolderListing>;
+  walk(folder: string, options: WalkOptions): Promise<WalkedFolder>;
   /** Makes sure that lookups find these files, if they exist. Call it before resolving the paths of a table. */
   include(files: () => Iterable<string>): Promise<void>;
   /** The following methods throw I/O errors, such as ENOENT, and the ThawErrors of a bucket. */
@@ -54,6 +54,11 @@ export interface FolderListing {
   readonly files: Column<string>;
   /** All folders in the same order, including empty ones. */
   readonly folders: readonly string[];
+}
+
+export interface WalkedFolder extends FolderListing {
+  /** The folders with a hidden trace of Thaw's outputs. The root is ''. */
+  readonly traced: readonly string[];
 }
 
 /** Folders that file servers, archives and desktops create. */

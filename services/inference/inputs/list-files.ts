@@ -15,7 +15,6 @@ import { isTar, namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import { isMountedPath, kindOf, mountedAddress, withAddresses } from '@thaw/datasets/storage/mounts.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
-import { withoutDrawings } from './drawing-folders.ts';
 import { isBucketAddress } from './input-buckets.ts';
 import { type ListingResources, listPieces, type PieceOptions } from './list-pieces.ts';
 import type { NamedFile } from './named-file.ts';
@@ -126,8 +125,13 @@ async function filesAt(name: string, file: string, options: PieceOptions): Promi
     const kind = isMountedPath(file) ? kindOf(file) : await kindOnDisk(file);
     if (kind === 'file') return [{ name, file }];
     if (kind === null) return isMountedPath(file) ? 'does not exist' : 'is neither a file nor a folder';
-    const listing = await new DataPath(file, { field: name, isFile: false, keepsLost: true }).listing();
-    const all = withFrameFolders(isMountedPath(file) ? listing : withoutDrawings(file, listing), of).files;
+    const listing = await new DataPath(file, {
+      field: name,
+      isFile: false,
+      keepsLost: true,
+      needsLabels: false,
+    }).listing();
+    const all = withFrameFolders(listing, of).files;
     const animations = new Set(await animatedClips(file, all, of));
     const files = Array.from(all).filter((entry) => isSampleFile(of, entry) || animations.has(entry));
     if (files.length === 0 && of.readsFrameFolders && framesAmong(all).length > 0)

@@ -46,7 +46,11 @@ test('a CSV label file stores a text pair in the columns "text" and "text_pair"'
 test('the Label Studio format inlines texts instead of copying files', async (context) => {
   const { folder, write, read } = await labelling(context, 'labelstudio');
   await write();
-  assert.deepEqual((await readdir(path.join(folder, 'todo'))).sort(), ['label_config.xml', 'tasks.json']);
+  assert.deepEqual((await readdir(path.join(folder, 'todo'))).sort(), [
+    '.thaw-outputs',
+    'label_config.xml',
+    'tasks.json',
+  ]);
   const [{ data, predictions }] = JSON.parse(await read('tasks.json'));
   assert.deepEqual([data.text, predictions[0].model_version, predictions[0].score], ['One?\nTwo.', 'pets', 0.75]);
 });

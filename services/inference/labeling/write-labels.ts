@@ -9,6 +9,7 @@ import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { temporaryName, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import type { LabelWriter, ModelLabelInfo, SuggestedSample } from '@thaw/datasets/formats/label-writer.ts';
 import { isTar } from '@thaw/datasets/formats/tars/tar-names.ts';
+import { markLabelFile, markOutputs } from '@thaw/datasets/own-outputs/output-marks.ts';
 import { isMountedPath, mountedAddress } from '@thaw/datasets/storage/mounts.ts';
 import { splitPair } from '@thaw/tasks/modalities/texts/question-text.ts';
 import { readOriginalText } from '@thaw/tasks/modalities/texts/read-text.ts';
@@ -53,7 +54,7 @@ export async function writeLabels(
   const written = writer.write(samples, modelInfoOf(result));
   if (writer.extension !== undefined) {
     for (const { content } of written) await writeFileAtomic(destination, await content, doing);
-    return;
+    return markLabelFile(destination);
   }
   const temporaryFolder = temporaryName(destination);
   const pathOf = async (name: string): Promise<string> => {
@@ -63,6 +64,7 @@ export async function writeLabels(
   };
   try {
     await mkdir(temporaryFolder);
+    await markOutputs(temporaryFolder, [{ kind: 'labelFolder', name: path.basename(destination) }]);
     for (const [i, sample] of files.entries()) {
       const name = writer.copyTo?.(samples[i] as SuggestedSample);
       if (name === undefined) break;

@@ -3,9 +3,13 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { fileSize } from '@thaw/common/system/path-exists.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { csvLines } from '@thaw/common/text/csv-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { markLabelFile } from '@thaw/datasets/own-outputs/output-marks.ts';
+import { signedFile, signedKind } from '@thaw/datasets/own-outputs/output-signatures.ts';
+import { disk } from '@thaw/datasets/storage/disk.ts';
 import type { Modality } from '@thaw/tasks/modalities/modality.ts';
 import { readText } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { inferenceCommand, labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
@@ -14,7 +18,6 @@ import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import { markDrawingFolder } from '../inputs/drawing-folders.ts';
 import { type InputPart, nameOfPart, samplesInPart } from '../inputs/input-parts.ts';
 import type { ListedFiles } from '../inputs/list-files.ts';
 import { inputKindOf, listInputs, listingOptions } from '../inputs/list-inputs.ts';
@@ -24,6 +27,7 @@ import { UnreadableSamples } from '../inputs/unreadable-samples.ts';
 import type { DeviceChoice } from '../model/device-choice.ts';
 import { openModelAt } from '../model/model-location.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
+import { claimDrawings } from '../outputs/drawing-folders.ts';
 import { openOutput } from '../outputs/open-output.ts';
 import type { OutputFile } from '../outputs/output-file.ts';
 import { protectInferenceInputs } from '../outputs/protect-inference-inputs.ts';
@@ -64,8 +68,7 @@ export async function predictInputs(
   const drawings = await drawingDestinations(context, result, options, samples);
   await protectInferenceInputs(context, [...tables, ...drawings], { model: out, names });
   const imageFolders = modalityOf(result.task).windows ? [] : [options.draw, options.masks].flatMap((one) => one || []);
-  const inputs = names.map((name) => path.resolve(world.cwd, name));
-  for (const folder of imageFolders) await markDrawingFolder(folder, inputs);
+  if (imageFolders.length > 0) for (const destination of drawings) await claimDrawings(destination);
   downloads.expect(samples);
   const view = new PredictionView(world, result, options);
   context.onUnfinished(() => view.printTable());
@@ -106,6 +109,7 @@ export async function predictInputs(
   else if (output && journal) {
     const write = async (): Promise<void> => {
       await (part ? writePart(output, journal, errors) : writeCsv(output, journal));
+      await markTable(output);
       writeText(world.stderr, `${plural(journal.count, 'prediction')} in ${plainText(csv ?? '')}\n`);
     };
     const ending = journalEnding(unreadable.isFailure(total, part), part);
@@ -166,6 +170,14 @@ function identified(sample: NamedFile, fields: NamedPrediction['fields']): Named
 function writeCsv(output: OutputFile, journal: ResultJournal<SavedPrediction>): Promise<void> {
   const cellsOf = sampleCells(journal.finished(), output.partial.shown === null ? null : output.folder);
   return output.write({ name: output.name, chunks: predictionsCsv(() => csvRows(journal, cellsOf), output.folder) });
+}
+
+/** Marks a local table that has no signature, such as that of a regression, which looks like a user's labels. */
+async function markTable({ folder, name, partial }: OutputFile): Promise<void> {
+  if (folder === null || partial.shown === null) return;
+  const file = path.join(folder, name);
+  if (!(await fileSize(file))) return;
+  if (!signedFile.test(name) || (await signedKind(disk, file)) === null) await markLabelFile(file);
 }
 
 /** A part also stores its `errors`, because a pod's log may be gone when its output is read. */

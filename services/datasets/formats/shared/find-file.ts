@@ -3,6 +3,7 @@
 
 import path from 'node:path';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { drawingsMarkName, readMarks } from '../../own-outputs/output-marks.ts';
 import { kindOf, resolveListed, storageOf } from '../../storage/mounts.ts';
 import { type Entry, isSystemEntry } from '../../storage/storage.ts';
 import { FileSpellings } from './file-spellings.ts';
@@ -175,7 +176,7 @@ export function* filesBelow(root: string, wanted?: ReadonlySet<string>): Generat
   let count = 0;
   for (const { folder, depth } of queue) {
     if (count > walkedEntriesMax) return;
-    for (const entry of unvisitedEntries(folder, visited)) {
+    for (const entry of unvisitedEntries(folder, visited, depth === 0)) {
       const file = path.join(folder, entry.name);
       if (!wanted?.has(path.extname(entry.name).toLowerCase())) count += 1;
       if (!entry.isFolder) yield file;
@@ -184,12 +185,20 @@ export function* filesBelow(root: string, wanted?: ReadonlySet<string>): Generat
   }
 }
 
-function unvisitedEntries(folder: string, visited: Set<string>): Entry[] {
+function unvisitedEntries(folder: string, visited: Set<string>, isRoot: boolean): Entry[] {
   const storage = storageOf(folder);
   const real = storage.realPath(folder);
   if (visited.has(real)) return [];
   visited.add(real);
-  return storage.entriesOf(folder)?.filter(({ name }) => !isSystemEntry(name)) ?? [];
+  const entries = storage.entriesOf(folder) ?? [];
+  const shown = entries.filter(({ name }) => !isSystemEntry(name));
+  if (shown.length === entries.length || storage.isRemote) return shown;
+  // Drawings and the copies in pre-labels have the names of their samples, which would become ambiguous.
+  const marks = readMarks(folder);
+  const isCopy = marks.some(({ kind, name }) => kind === 'labelFolder' && name === path.basename(folder));
+  if (!isRoot && (isCopy || entries.some(({ name }) => name === drawingsMarkName))) return [];
+  const drawn = new Set(marks.filter(({ kind }) => kind === 'drawing' || kind === 'mask').map(({ name }) => name));
+  return shown.filter(({ name }) => !drawn.has(name));
 }
 
 function isFolder(location: string): boolean {

@@ -1,0 +1,64 @@
+// A hidden file per folder names the outputs that look like a user's own data, such as masks and pre-labels (ADR 54).
+
+import { createHash } from 'node:crypto';
+import { createReadStream, readFileSync } from 'node:fs';
+import { appendFile } from 'node:fs/promises';
+import path from 'node:path';
+import { failStorage } from '@thaw/common/errors/storage-failed.ts';
+import { z } from 'zod';
+
+export const marksName = '.thaw-outputs';
+/** Written by release 0.6.0 into a folder that has only drawings or masks. */
+export const drawingsMarkName = '.thaw-drawings';
+
+const markSchema = z.object({
+  version: z.literal(1),
+  /** `labelFolder` marks the folder itself, as long as it has this name. The others mark a file in it. */
+  kind: z.enum(['labelFile', 'labelFolder', 'mask', 'drawing', 'other']),
+  name: z.string(),
+  /** If set, the mark ends when the user edits or replaces the file. */
+  sha256: z.string().optional(),
+});
+export type OutputMark = Omit<z.infer<typeof markSchema>, 'version'>;
+export type OutputKind = OutputMark['kind'];
+
+/** Whether a hidden entry shows that Thaw has written into its folder. `.NAME.results` is an archived journal. */
+export function isOutputTrace(name: string): boolean {
+  return name === marksName || name === drawingsMarkName || /^\..+\.results$/.test(name);
+}
+
+/** Skips invalid lines, such as the one that a killed command has left incomplete. */
+export function parseMarks(text: string): OutputMark[] {
+  return text.split('\n').flatMap((line) => {
+    try {
+      return line === '' ? [] : (markSchema.safeParse(JSON.parse(line)).data ?? []);
+    } catch {
+      return [];
+    }
+  });
+}
+
+/** The marks of a local folder. */
+export function readMarks(folder: string): OutputMark[] {
+  try {
+    return parseMarks(readFileSync(path.join(folder, marksName), 'utf8'));
+  } catch {
+    return [];
+  }
+}
+
+/** Appends, because several commands may write into one folder at once. Throws StorageFailed. */
+export async function markOutputs(folder: string, marks: readonly OutputMark[]): Promise<void> {
+  const lineOf = ({ kind, name, sha256 }: OutputMark) => `${JSON.stringify({ version: 1, kind, name, sha256 })}\n`;
+  const known = new Set(readMarks(folder).map(lineOf));
+  const added = marks.map(lineOf).filter((line) => !known.has(line));
+  const file = path.join(folder, marksName);
+  await appendFile(file, added.join('')).catch(failStorage(file, 'marking the outputs'));
+}
+
+/** Marks a finished table or annotation file for as long as it is not edited. Throws StorageFailed. */
+export async function markLabelFile(file: string): Promise<void> {
+  const hash = createHash('sha256');
+  for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer);
+  await markOutputs(path.dirname(file), [{ kind: 'labelFile', name: path.basename(file), sha256: hash.digest('hex') }]);
+}

@@ -1,0 +1,30 @@
+// Claims the files of --draw and --masks, which have the names of their samples and so look like images or true masks.
+
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { markOutputs, readMarks } from '@thaw/datasets/own-outputs/output-marks.ts';
+import { isForeignFile } from '@thaw/terminal/command/local-paths.ts';
+import type { Destination } from '@thaw/terminal/command/protect-inputs.ts';
+
+/** The resolution that sharp writes after a PNG header. It identifies the unmarked masks of release 0.6.0. */
+const ownMask = /IHDR.{9,21}pHYs\0\0.{2}\0\0.{2}[^\0]/s;
+
+/** Marks the files before they are written. Throws OutputConflict for a mask of the user's, or StorageFailed. */
+export async function claimDrawings({ option, writes: files = [] }: Destination): Promise<void> {
+  const writes = [...files];
+  const [first] = writes;
+  if (first === undefined) return;
+  const folder = path.dirname(first);
+  const kind = option === '--masks' ? 'mask' : 'drawing';
+  const marked = new Set(readMarks(folder).map(({ name }) => name));
+  for (const file of kind === 'mask' ? writes : []) {
+    if (marked.has(path.basename(file)) || !existsSync(file) || !(await isForeignFile(file, ownMask))) continue;
+    const found = `${file} exists and was not written by \`thaw predict\``;
+    throw new ThawError('OutputConflict', `${option}: ${found}; choose another folder, or remove the file first`);
+  }
+  await markOutputs(
+    folder,
+    writes.map((file) => ({ kind, name: path.basename(file) })),
+  );
+}
