@@ -9,6 +9,7 @@ import type { Advice, Report, StageReport } from '@thaw/results/report.ts';
 import { isRecipeHead, type ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { EpochRecord, Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { isLowerBetter, modalityOf } from '@thaw/tasks/tasks.ts';
+import { highRateAdvice, ruinAdvice, undoneRuinAdvice, usedRate } from './ruin-advice.ts';
 
 interface Finished {
   readonly job: ResolvedJob;
@@ -37,8 +38,11 @@ export function adviceFor(job: ResolvedJob, metrics: RunMetrics, hasPreset = fal
   const best = last?.history.find(({ epoch }) => epoch === last.best.epoch);
   if (!stage || !last || !best?.validation) return null;
   const finished = { job, hasPreset, stage, last, best, classes: metrics.classes ?? [] };
+  const ruin = ruinAdvice(job, stages, hasPreset);
+  if (ruin) return ruin;
   if (metrics.concerns?.some(({ kind }) => kind !== 'withinNoise')) return failureAdvice(finished, metrics);
   return (
+    (isPerfectScore(best.validation) ? null : undoneRuinAdvice(job, stages, hasPreset)) ??
     confusedClassesAdvice(test, shareOfWrongLabels) ??
     convergenceAdvice(finished) ??
     rollbackAdvice(finished, metrics) ??
@@ -61,6 +65,8 @@ function failureAdvice(finished: Finished, metrics: RunMetrics): Advice {
   }
   return (
     divergenceAdvice(finished) ??
+    (hasMemorized(finished) ? null : highRateAdvice(finished.stage, finished.last)) ??
+    undoneRuinAdvice(finished.job, metrics.stages, finished.hasPreset) ??
     fewStepsAdvice(finished) ??
     convergenceAdvice(finished) ??
     moreEpochsAdvice(finished) ??
@@ -71,11 +77,12 @@ function failureAdvice(finished: Finished, metrics: RunMetrics): Advice {
 /** The factor by which the training loss must rise to rule out noise. */
 const riseMin = 1.2;
 
-function divergenceAdvice({ stage, last: { history } }: Finished): Advice | null {
+function divergenceAdvice({ stage, last }: Finished): Advice | null {
+  const { history } = last;
   const [first = 0, final = 0] = [history[0]?.loss, history.at(-1)?.loss];
   if (final <= riseMin * first) return null;
   const found = `the training loss rose from ${metricText('loss', first)} to ${metricText('loss', final)}`;
-  return { reason: `training diverged: ${found}; try a tenth of the learning rate ${stage.learningRate}` };
+  return { reason: `training diverged: ${found}; try a tenth of the learning rate ${usedRate(stage, last)}` };
 }
 
 /** A run with fewer steps has rarely fitted a new head. */
