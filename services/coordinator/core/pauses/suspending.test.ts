@@ -38,6 +38,15 @@ function released(play: JobDriver): string[] {
 }
 
 describe('suspending a job', () => {
+  it('does not count the pause of a job that has no checkpoint yet', () => {
+    const play = new JobDriver(aPlan());
+    const pause = 3_600_000;
+    play.dispatch({ kind: 'suspend', reason: 'for the night' });
+    play.now += pause;
+    play.dispatch({ kind: 'resume' });
+    assert.ok(play.now - play.state.startedAt < pause);
+  });
+
   it('saves a checkpoint and releases the trainers, and the job can later resume on new trainers', () => {
     const play = training(2);
     play.dispatch({ kind: 'suspend', reason: 'for the night' });

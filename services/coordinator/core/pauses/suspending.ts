@@ -40,8 +40,14 @@ export function onSuspend(
 export function onUnsuspend(state: JobState, now: number): Decision {
   if (resumeProblem(state) !== null) return { state, effects: [] };
   const { wanted: trainers, cursor } = state;
-  const waiting = stillGathering({ ...pastPause(state), suspended: null, phase: 'Gathering' });
+  const waiting = stillGathering({ ...withoutSuspension(pastPause(state), now), suspended: null, phase: 'Gathering' });
   return { state: record(waiting, now, { kind: 'jobUnsuspended', trainers, step: cursor.step }), effects: [] };
+}
+
+/** A job with a checkpoint excludes the pause from its times when it trains again. One without does so here. */
+function withoutSuspension({ suspendedAt = 0, ...state }: JobState, now: number): JobState {
+  if (state.resumed.at || state.stages.length > 0) return state;
+  return { ...state, startedAt: state.startedAt + now - Math.max(suspendedAt, state.startedAt) };
 }
 
 /** Performs the action that training was halted for, once the state is stored or no member holds it. */
@@ -68,7 +74,14 @@ export function rollBackToCheckpoint(state: JobState, now: number): Decision {
 
 function suspended(state: JobState, now: number, reason: string): JobState {
   const { step } = state.cursor;
-  const waiting: JobState = { ...state, phase: 'Suspended', reason, suspended: reason, stopping: null };
+  const waiting: JobState = {
+    ...state,
+    phase: 'Suspended',
+    reason,
+    suspended: reason,
+    suspendedAt: now,
+    stopping: null,
+  };
   return record(waiting, now, { kind: 'jobSuspended', reason, step });
 }
 

@@ -64,6 +64,19 @@ describe('a stopped run that is resumed with --finish', () => {
     );
   });
 
+  it('excludes the pause from the times of the job and its stage', () => {
+    const play = new JobDriver(aPlan({ replicas: 1, stages })).gather(1);
+    const pause = 3_600_000;
+    const checkpoint = { ...checkpointIn(play, 4, [5, 7, 8, 6]), at: play.now };
+    play.now += pause;
+    const {
+      startedAt,
+      stages: [, last],
+    } = resumeFrom(play, checkpoint, { isToFinish: true }).state;
+    assert.ok(last?.endedAt && last.endedAt - last.startedAt < pause);
+    assert.ok(play.now - startedAt < pause);
+  });
+
   it('fails if no epoch was stored', () => {
     const { failure } = finishedAfter(0).state;
     assert.equal(failure?.code, 'NothingLeft');

@@ -51,7 +51,7 @@ export function startTraining(state: JobState, now: number): Decision {
   const reason =
     chosenMembers(state).length < wantedNow(state) ? 'the first trainers are ready' : 'every trainer is ready';
   const formed = recordGeneration(generation, now, reason);
-  if (isFinishDue(state)) return finishEarly(formed, now);
+  if (isFinishDue(state)) return finishEarly(withoutDowntime(formed, now), now);
   if (state.resumed.at)
     return trainEpoch(withoutDowntime(formed, now), now, {
       ...resumeEntry(state),

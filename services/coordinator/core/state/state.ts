@@ -117,6 +117,8 @@ export interface JobState {
   readonly stopping: Stopping | null;
   /** Why the job is suspended; null while it is not. */
   readonly suspended: string | null;
+  /** When the job was suspended. Absent once it has been restored, which sets `startedAt`. */
+  readonly suspendedAt?: number;
   /** The job's progress when it was suspended at its pause point. Absent after it resumes, and in other jobs. */
   readonly paused?: Paused;
   readonly badSamples: BadSamples;
