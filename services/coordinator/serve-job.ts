@@ -16,6 +16,7 @@ import { runEstimates } from '@thaw/plan/run-estimates.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { checkPackBucket } from './adapters/pack-bucket.ts';
+import { restartRateFactors } from './core/stages/rate-check.ts';
 import type { JobState } from './core/state/state.ts';
 import { jobFolder, withMovedHint } from './output/job-folder.ts';
 import { openToken } from './output/job-token.ts';
@@ -91,7 +92,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const isContinued = plan.earlierJob?.isResumed === true;
   const { uid, ...claimed } = await claim(options, prepared);
   // A restarted coordinator reads the saved job file, which must therefore follow corrections and moved datasets.
-  if (!takeOver) await writeSavedJob(out, text, prepared, changes);
+  if (!takeOver) await writeSavedJob(out, text, prepared, changes, options.stagesSince);
   await saveDataset(out, prepared);
   const token = await openToken(out, options.token);
   const log = options.openLog();
@@ -197,15 +198,17 @@ async function wasSuspended(out: string): Promise<boolean> {
 function planWithOptions(prepared: PreparedJob, text: JobText, options: ServeOptions): PreparedJob['plan'] {
   const { job, plan } = prepared;
   const { pause, finish, allowEngineChange, useAllTrainers } = options;
+  const { spec } = parseJobFile(text.jobText, text.fileName, text.set).job;
+  const lowerRates = (rateFactor: number) =>
+    lowerRateSettings(spec, job, rateFactor).map((setting) => setting && settingAdvice(setting, text.set));
   return {
     ...plan,
     ...runEstimates(prepared, options),
     ...(options.cacheWarning && { warnings: [...(plan.warnings ?? []), options.cacheWarning] }),
     ...(useAllTrainers && { usesAllTrainers: true }),
     ...(pause && { pause }),
-    lowerRates: lowerRateSettings(parseJobFile(text.jobText, text.fileName, text.set).job.spec, job).map(
-      (setting) => setting && settingAdvice(setting, text.set),
-    ),
+    lowerRates: lowerRates(1),
+    ...(job.stages.some(({ mayRestart }) => mayRestart) && { restartedLowerRates: restartRateFactors.map(lowerRates) }),
     ...(finish && options.history && finishPlan(options.history, plan)),
     ...(finish && { isToFinish: true }),
     ...(allowEngineChange && { allowsEngineChange: true }),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import type { EditedRun } from './corrected-stages.ts';
 import { changesBetween, lowerRateSettings, settingAdvice, withoutCorrections } from './corrections.ts';
@@ -89,4 +90,10 @@ it('the advice for a field that the command line has set is another override', (
   const setting = 'train.optimizer.adam.learningRate=0.001';
   assert.match(settingAdvice(setting, ['train.seed=1']), /in the job file/);
   assert.match(settingAdvice(setting, ['train.optimizer={adam: {learningRate: 1}}']), /--set/);
+});
+
+it('the advised learning rate is a tenth of the one that restarts have left', () => {
+  const parsed = parseJobFile(aTinyJob(), 'job.yaml');
+  const [, advised] = lowerRateSettings(parsed.job.spec, resolvedTinyJob(), 1 / 16);
+  assert.equal(advised, 'train.schedule.stages[1].learningRate=0.000013');
 });

@@ -98,15 +98,15 @@ const advisedRateMax = { adaptive: 1e-3, sgd: 1e-2 };
 
 /**
  * For each stage, the `FIELD=VALUE` that lowers its learning rate at least tenfold, or null if no field sets that rate.
- * `spec` is the job file's.
+ * `spec` is the job file's. `rateFactor` is the factor by which restarts have lowered the rate already.
  */
-export function lowerRateSettings({ train }: JobSpec, { stages }: ResolvedJob): (string | null)[] {
+export function lowerRateSettings({ train }: JobSpec, { stages }: ResolvedJob, rateFactor = 1): (string | null)[] {
   const kind = optimizerKind(train);
   const isSgd = kind === 'sgd' || kind === 'momentum';
   return stages.map(({ select, onEnter, learningRate }, index) => {
     if (!isSgd && isRecipeHead(stages, index)) return null;
     const most = advisedRateMax[isSgd ? 'sgd' : 'adaptive'];
-    const lowered = (rate: number): number => Number(Math.min(rate / 10, most).toPrecision(2));
+    const lowered = (rate: number): number => Number(Math.min((rateFactor * rate) / 10, most).toPrecision(2));
     if (train.schedule?.stages) return `train.schedule.stages[${index}].learningRate=${lowered(learningRate)}`;
     // A preset's rates are multiples of the optimizer's: at most a tenth where it unfreezes after a converged head.
     const unfreezes =

@@ -105,6 +105,8 @@ export interface JobPlan extends BadSampleLimit {
   readonly corrections?: readonly Correction[];
   /** For each stage, how to lower its learning rate if it diverges; null if no field sets it. */
   readonly lowerRates?: readonly (string | null)[];
+  /** The same after one restart of the stage, and after two. */
+  readonly restartedLowerRates?: readonly (readonly (string | null)[])[];
   /** On a cluster: what became of an earlier job with the same name. */
   readonly earlierJob?: EarlierJob;
   /** Set by `--allow-engine-change`: the run may continue on an engine with different results. */

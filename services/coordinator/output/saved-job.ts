@@ -34,6 +34,8 @@ export interface SavedJob extends JobText {
   readonly defaults?: number;
   /** The settings that resumes have changed, oldest first. The other fields describe the job after them. */
   readonly changes?: readonly SettingChange[];
+  /** With --fresh: the Unix time in milliseconds before which cached stages are not reused. */
+  readonly stagesSince?: number;
 }
 
 export async function writeSavedJob(
@@ -41,6 +43,7 @@ export async function writeSavedJob(
   text: JobText,
   prepared: PreparedJob,
   changes: readonly SettingChange[] = [],
+  stagesSince = 0,
 ): Promise<void> {
   const { jobText, fileName, baseDir, set } = text;
   const { jobDigest, job, modelDigest, manifest, defaults } = prepared;
@@ -59,6 +62,7 @@ export async function writeSavedJob(
     ...digests,
     defaults,
     ...(changes.length > 0 && { changes }),
+    ...(stagesSince > 0 && { stagesSince }),
   };
   await writeJsonAtomic(resultFiles(out).givenJob, saved, 'saving the job file in the output folder');
 }

@@ -3,6 +3,7 @@
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { boundedText } from '@thaw/common/errors/thaw-error.ts';
 import type { JobFailure } from '@thaw/results/phase.ts';
+import { rateFactorOf, restartRateFactors } from '../stages/rate-check.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision, Effect } from '../state/events.ts';
 import { isDone, isTerminal, type JobState } from '../state/state.ts';
@@ -21,8 +22,10 @@ export function fail(state: JobState, now: number, { message, ...which }: JobFai
 }
 
 /** An error that asks for a new run is about the frozen features, which no learning rate changes. */
-function divergenceRemedy({ plan, cursor }: JobState, code: ErrorCode, message: string): string {
-  const setting = plan.lowerRates?.[cursor.stage];
+function divergenceRemedy({ plan, cursor, stages }: JobState, code: ErrorCode, message: string): string {
+  const stage = stages[cursor.stage];
+  const restarted = stage && plan.restartedLowerRates?.[restartRateFactors.indexOf(rateFactorOf(plan, stage))];
+  const setting = (restarted ?? plan.lowerRates)?.[cursor.stage];
   if (code !== 'NonFinite' || !setting || message.endsWith('start a new run')) return '';
   return `. To lower the learning rate, ${setting}`;
 }

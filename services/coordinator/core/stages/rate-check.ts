@@ -16,6 +16,8 @@ const strikesMax = 2;
 const restartsMax = 2;
 /** Each restart multiplies the learning rates by this. */
 const restartRateFactor = 0.25;
+/** The factor on the learning rates after one restart, after two, and so on. */
+export const restartRateFactors = Array.from({ length: restartsMax }, (_, index) => restartRateFactor ** (index + 1));
 
 /** The step after which the loss is checked next, or null if no check is left. */
 export function nextRateCheck({ rateCheck }: StagePlan, stage: StageRecord): number | null {
@@ -62,7 +64,7 @@ export function restartsOf(plan: JobPlan, stage: StageRecord): TrainWork['restar
 }
 
 /** The factor on the stage's learning rates. A rate that the user has corrected since a restart applies as it is. */
-function rateFactorOf({ stages, corrections = [] }: JobPlan, { stage, restarts = [] }: StageRecord): number {
+export function rateFactorOf({ stages, corrections = [] }: JobPlan, { stage, restarts = [] }: StageRecord): number {
   const corrected = corrections.findLast((one) => one.field === 'learningRate' && one.stage === stages[stage]?.name);
   return restarts.reduce(
     (factor, { step }) => (step < (corrected?.step ?? 0) ? factor : factor * restartRateFactor),
