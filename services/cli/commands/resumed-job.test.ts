@@ -40,3 +40,12 @@ for (const { what, text = edited, code = 'TrainerLost', given = null, rate, noti
     assert.match(chosen.notice ?? '', notice);
   });
 }
+
+it('thaw run --resume keeps --fresh, and replaces an earlier --epochs', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const text = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: cwd, set };
+  await writeSavedJob(path.join(cwd, 'out'), text, aPreparedJob({ stages: [aStage()] }), [], 1234);
+  const options = { resume: 'out', set: [], epochs: 2 } as unknown as RunOptions;
+  const { parsed, stagesSince } = await resumedJob(capturedWorld({ cwd, cacheDirectory: cwd }), null, options);
+  assert.deepEqual([parsed.job.spec.train.schedule?.stages?.map(({ epochs }) => epochs), stagesSince], [[2, 2], 1234]);
+});

@@ -26,6 +26,8 @@ export interface ChosenJob {
   readonly inherited: readonly string[];
   readonly parsed: ParsedJob;
   readonly notice?: string | undefined;
+  /** Set if the run was started with --fresh. */
+  readonly stagesSince?: number | undefined;
 }
 
 /** `given` is the job file on the command line, if any. Throws OutputConflict if there is no run to resume. */
@@ -39,10 +41,17 @@ export async function resumedJob(world: World, given: string | null, options: Ru
   const { file, notice } = given === null ? await editedFile(world, out, saved, options) : { file: given };
   const text = file === null ? saved.jobText : await readJobText(path.resolve(world.cwd, file));
   const [before, now] = [contentOf(saved.jobText), contentOf(text)];
-  // An earlier override would hide an edit of its field.
-  const inherited = (saved.set ?? []).filter((one) => isDeepStrictEqual(overridden(before, one), overridden(now, one)));
+  const hasNewEpochs = fieldOverrides(options).some(setsEpochs);
+  // An earlier override would hide an edit of its field, and an earlier --epochs would cap a larger one.
+  const inherited = (saved.set ?? []).filter(
+    (one) => !(hasNewEpochs && setsEpochs(one)) && isDeepStrictEqual(overridden(before, one), overridden(now, one)),
+  );
   const parsed = parseJobFile(text, file ?? saved.fileName, [...inherited, ...fieldOverrides(options)]);
-  return { file, inherited, parsed, notice };
+  return { file, inherited, parsed, notice, stagesSince: saved.stagesSince };
+}
+
+function setsEpochs(override: string): boolean {
+  return setField(override).path[1] === epochsField;
 }
 
 const settingErrors = ['NonFinite', 'TooManyBadSamples', 'BucketUnavailable'];

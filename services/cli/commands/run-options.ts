@@ -55,5 +55,7 @@ export interface RunOptions extends ClusterOptions, FieldOptions {
   readonly insecurePlaintext: boolean;
 }
 
+export const defaultListenAddress = '127.0.0.1:0';
+
 /** The exit status of each outcome. `left` means that the user stopped watching a job that keeps running. */
 export const exitStatus = { succeeded: 0, succeededWithoutReport: 0, failed: 1, cancelled: 130, left: 130 } as const;

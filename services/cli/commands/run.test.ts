@@ -17,10 +17,12 @@ import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import { runCommand } from './run.ts';
 
 const folder = await temporaryFolder({ after });
+await writeFiles(folder, { 'sweep/sweep.json': '{"version": 1}' });
 
 for (const { args, message } of [
   { args: ['job.yaml', '--finish'], message: /--finish requires --resume/ },
   { args: ['--resume', 'out', '--folds', '2'], message: /--resume .*--folds/ },
+  { args: ['--resume', 'sweep', '--finish'], message: /--finish .*not to a sweep/ },
   { args: [], message: /missing required argument 'job'/ },
   { args: ['--resume', 'out', '--overwrite'], message: /--resume .*--overwrite/ },
   { args: ['--resume', 'out', '--out', 'other'], message: /--resume .*--out/ },

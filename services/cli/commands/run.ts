@@ -31,11 +31,12 @@ import { isForSweep, sweepFolder, sweepLocally } from '../sweep/sweep-command.ts
 import { sweepOnCluster } from '../sweep/sweep-on-cluster.ts';
 import { createRunView } from '../view/open-run-view.ts';
 import { type RunEnding, type RunView, viewMode } from '../view/run-view.ts';
+import { idleOptionWarnings } from './idle-options.ts';
 import { taskOption } from './init.ts';
 import { chosenJob, hasExplicitReplicas, jobFileFor } from './job-to-run.ts';
 import { withExportChecks } from './model-check.ts';
 import { refused } from './run-ending.ts';
-import { exitStatus, type RunOptions } from './run-options.ts';
+import { defaultListenAddress, exitStatus, type RunOptions } from './run-options.ts';
 import { train } from './train-run.ts';
 
 interface LocalTrainers {
@@ -75,7 +76,12 @@ export function runCommand(world: World): Command {
       false,
     )
     .option('--fresh', 'train every stage instead of reusing cached stages', false)
-    .option('--listen <address>', "host or host:port that the run's processes listen on", listenAddress, '127.0.0.1:0')
+    .option(
+      '--listen <address>',
+      "host or host:port that the run's processes listen on",
+      listenAddress,
+      defaultListenAddress,
+    )
     .option('--certs <folder>', 'use mutual TLS with the certificates in this folder (from thaw certs)')
     .option('--insecure-plaintext', 'accept connections from other machines without TLS', false)
     .option('--detach', 'run in the background and log to OUTPUT_FOLDER.log', false)
@@ -84,8 +90,13 @@ export function runCommand(world: World): Command {
       const usageProblem = usageError(given, options);
       if (usageProblem !== null) command.error(`error: ${usageProblem}`);
       const job = given === undefined ? undefined : await jobFileFor(world, given, options);
+      const isSweep = await isForSweep(world, job, options);
+      if (isSweep && options.finish)
+        command.error(
+          'error: --finish applies to one run, not to a sweep; to finish a trial, use --resume FOLDER/trials/NUMBER',
+        );
       if (options.detach) return world.exitWith(await runDetached(world, job, options));
-      if (await isForSweep(world, job, options)) {
+      if (isSweep) {
         if (options.resume !== undefined && fieldOverrides(options).length > 0 && job === undefined)
           command.error(
             'error: --resume uses the stored sweep, so it cannot be combined with --set, --epochs or --gpus',
@@ -159,10 +170,11 @@ async function trainLocally(
     .then((chosen) => ({ ...chosen, ...localTrainers(chosen.parsed, given, env) }))
     .catch(toThawError);
   if (local instanceof ThawError) return refused(local);
-  const { parsed, file, inherited, notice, warning, ...overrides } = local;
+  const { parsed, file, inherited, notice, warning, stagesSince, ...overrides } = local;
   const options = { ...given, ...overrides, set: [...inherited, ...given.set] };
   if (notice) view.warn(notice);
   if (warning) view.warn(warning);
+  for (const idle of idleOptionWarnings(parsed, given)) view.warn(idle);
   const out = await runFolder(world, parsed, jobFile, options).catch(toThawError);
   if (out instanceof ThawError) return refused(out);
   const children: Child[] = [];
@@ -180,6 +192,7 @@ async function trainLocally(
     trainers: options.trainers ?? jobTrainers.replicas,
     isAutoscaled: () => isAutoscaled,
     ofJob: jobTrainers,
+    ...(stagesSince && !options.fresh && { stagesSince }),
     view,
     stopping,
     children,

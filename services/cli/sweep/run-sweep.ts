@@ -49,7 +49,8 @@ import {
 import type { SweepEnding, SweepView } from './sweep-view.ts';
 import { trialConcurrency } from './trial-concurrency.ts';
 
-export interface SweepOptions extends Pick<RunOptions, 'trainers' | 'fresh' | 'overwrite'> {
+export interface SweepOptions
+  extends Pick<RunOptions, 'trainers' | 'fresh' | 'overwrite' | 'allowEngineChange' | 'certs'> {
   readonly out: string;
 }
 
@@ -154,8 +155,8 @@ class Sweep {
     this.#world = world;
     this.#options = options;
     this.#view = view;
-    this.#record = record;
-    this.#stagesSince = options.fresh ? systemClock.wall() : 0;
+    this.#stagesSince = options.fresh ? systemClock.wall() : (record.stagesSince ?? 0);
+    this.#record = { ...record, ...(this.#stagesSince > 0 && { stagesSince: this.#stagesSince }) };
     this.#before = record.seconds;
     this.#shared = new SharedStages(record.shape);
     this.#plan = sweepPlan(parseSweep(record), record.shape);

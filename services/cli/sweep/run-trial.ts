@@ -15,7 +15,7 @@ import { progressOf, type TrialProgress } from '@thaw/sweep/trial-progress.ts';
 import { readJobText } from '@thaw/terminal/command/options.ts';
 import { hasExplicitReplicas } from '../commands/job-to-run.ts';
 import { refused, successOf } from '../commands/run-ending.ts';
-import type { Run, RunOptions } from '../commands/run-options.ts';
+import { defaultListenAddress, type Run, type RunOptions } from '../commands/run-options.ts';
 import { train } from '../commands/train-run.ts';
 import type { Child } from '../processes/child.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
@@ -24,7 +24,7 @@ export interface TrialRun extends Pick<Run, 'world' | 'stopping'> {
   readonly jobFile: string;
   readonly out: string;
   readonly shape: SweepShape;
-  readonly options: Pick<RunOptions, 'trainers' | 'allowEngineChange'>;
+  readonly options: Pick<RunOptions, 'trainers' | 'allowEngineChange' | 'certs'>;
   /** Stages that were trained before this time are trained again, in milliseconds since 1970. */
   readonly stagesSince: number;
   /** Where the trial stops; null for the best one, which is tested and exported. */
@@ -76,6 +76,7 @@ async function startOrResume({
     options: {
       ...noOptions,
       ...(options.trainers !== undefined && { trainers: options.trainers }),
+      ...(options.certs !== undefined && { certs: options.certs }),
       overwrite: !hasStarted,
       ...(hasStarted && { resume: out, allowEngineChange: options.allowEngineChange }),
     },
@@ -108,7 +109,7 @@ const noOptions: RunOptions = {
   overwrite: false,
   fresh: false,
   json: false,
-  listen: '127.0.0.1:0',
+  listen: defaultListenAddress,
   insecurePlaintext: false,
   detach: false,
 };

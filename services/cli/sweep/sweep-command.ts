@@ -9,6 +9,7 @@ import { shownPath, typedPath } from '@thaw/terminal/command/paths.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
+import { idleSweepWarnings } from '../commands/idle-options.ts';
 import { exitStatus, type RunOptions } from '../commands/run-options.ts';
 import { viewMode } from '../view/run-view.ts';
 import { readSweepFile, type SweepChoice } from './read-sweep.ts';
@@ -66,14 +67,20 @@ export async function sweepLocally(world: World, file: string | undefined, optio
   async function begin(): Promise<SweepEnding> {
     const given =
       file === undefined || options.resume !== undefined ? null : await readSweepFile(world, file, choiceOf(options));
-    if (!given) await reportEdits(world, out, options);
+    if (!given) await reportEdits(world, out, file, options);
+    for (const idle of idleSweepWarnings(options)) writeText(stderr, `warning: ${idle}\n`);
     if (given && options.out === undefined) out = folderOf(world, given);
     return runSweep(world, given, { options: { ...options, out }, view });
   }
 }
 
 /** A sweep's trials must stay comparable, so a resume accepts no corrections. */
-async function reportEdits({ cwd, stderr }: World, out: string, options: RunOptions): Promise<void> {
+async function reportEdits(
+  { cwd, stderr }: World,
+  out: string,
+  file: string | undefined,
+  options: RunOptions,
+): Promise<void> {
   const record = await readSweepRecord(out);
   if (!record) return;
   const edits = fieldOverrides(options).filter((field) => !record.set.includes(field));
@@ -81,6 +88,10 @@ async function reportEdits({ cwd, stderr }: World, out: string, options: RunOpti
     const now = await readJobText(path.resolve(cwd, fileName)).catch(() => text);
     // The sweep of a cross-validation is generated under its job file's name.
     if (now !== text && isSweep(now) === isSweep(text)) edits.push(fileName);
+  }
+  if (file !== undefined && !edits.includes(file)) {
+    const given = await readJobText(path.resolve(cwd, file));
+    if (given !== record.text && given !== record.named?.text) edits.push(file);
   }
   if (edits.length === 0) return;
   const found = `the sweep resumes with its stored job, without the changes in ${edits.join(', ')}`;

@@ -20,6 +20,8 @@ export interface SweepRecord extends GivenSweep {
   readonly baseDir: string;
   /** Version of the defaults that the sweep started with; absent for version 1. */
   readonly defaults?: number;
+  /** With --fresh: the Unix time in milliseconds before which cached stages are not reused. */
+  readonly stagesSince?: number;
   readonly shape: SweepShape;
   readonly trials: readonly Trial[];
   /** Seconds that the sweep has taken so far, over all its runs. */

@@ -66,7 +66,10 @@ async function prepareResumed(options: RunPreparation, saved: SavedJob, history?
   if (!isDeepStrictEqual(before?.train, now?.train))
     for (const { name } of saved.resolved.stages.slice(0, trained.endedStages))
       options.warn?.(`stage "${name}" has ended, and keeps its settings`);
-  const changes = [...(saved.changes ?? []), ...changesBetween(saved.resolved, prepared.job)];
+  const added = changesBetween(saved.resolved, prepared.job);
+  if (added.length === 0 && trained.endedStages === 0 && !isDeepStrictEqual(before?.train, now?.train))
+    options.warn?.('the changed training settings have no effect on the remaining steps');
+  const changes = [...(saved.changes ?? []), ...added];
   return { prepared: withStageKeys(prepared, changes, trained.endedStages), history, changes };
 }
 
