@@ -90,7 +90,7 @@ async function reportEdits(
     if (now !== text && isSweep(now) === isSweep(text)) edits.push(fileName);
   }
   if (file !== undefined && !edits.includes(file)) {
-    const given = await readJobText(path.resolve(cwd, file));
+    const given = await readJobText(path.resolve(cwd, file)).catch(() => null);
     if (given !== record.text && given !== record.named?.text) edits.push(file);
   }
   if (edits.length === 0) return;

@@ -38,8 +38,8 @@ const page = /<meta name="generator" content="Thaw">/;
 /** The files that are worth opening. */
 export const signedFile = /\.(csv|tsv|jsonl?|ndjson|parquet|ya?ml|html?)$/i;
 const headBytes = 4096;
-/** An empty file with such a name is a fault of the dataset, which its reader reports. */
-const datasetName = /(?<![a-z])(train|val|test|dev|data|label|annotation|instances|meta)/i;
+/** An empty file with any other name is a fault of the dataset, which its reader reports. */
+const redirectedName = /^(pred|eval(uation)?\.json$|result|event|out|report|metric|near|run)/i;
 
 /** Returns null for a file that is not recognized. Throws I/O errors, and those of a bucket. */
 export async function signedKind(storage: Storage, file: string): Promise<OutputKind | null> {
@@ -49,7 +49,7 @@ export async function signedKind(storage: Storage, file: string): Promise<Output
   if (/^\.ya?ml$/.test(extension)) return jobFile.test(head) ? 'other' : null;
   if (/^\.html?$/.test(extension)) return page.test(head) ? 'other' : null;
   // A shell creates the target of a redirection before the command starts.
-  if (head === '' && /json/.test(extension)) return datasetName.test(path.basename(file)) ? null : 'other';
+  if (head === '' && /json/.test(extension)) return redirectedName.test(path.basename(file)) ? 'other' : null;
   return tableSignatures.find(([, signature]) => signature.test(head))?.[0] ?? null;
 }
 

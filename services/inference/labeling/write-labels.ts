@@ -53,8 +53,11 @@ export async function writeLabels(
   }
   const written = writer.write(samples, modelInfoOf(result));
   if (writer.extension !== undefined) {
-    for (const { content } of written) await writeFileAtomic(destination, await content, doing);
-    return markLabelFile(destination);
+    for (const { content } of written) {
+      await writeFileAtomic(destination, await content, doing);
+      await markLabelFile(destination);
+    }
+    return;
   }
   const temporaryFolder = temporaryName(destination);
   const pathOf = async (name: string): Promise<string> => {

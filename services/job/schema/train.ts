@@ -97,14 +97,7 @@ export const scheduleSchema = z
       'Video jobs with preset: lp-lora only: the maximum number of training clips of the head stage. Default: 20,000, ' +
         'or 50 per class if that is more, in a dataset with at least twice as many.',
     ).optional(),
-    stages: z
-      .array(stageSchema)
-      .min(1)
-      .max(64)
-      .optional()
-      .describe(
-        'The stages, in order. `thaw plan` warns about a new head or adapters that no stage trains, and about settings without effect.',
-      ),
+    stages: z.array(stageSchema).min(1).max(64).optional().describe('The stages, in order.'),
   })
   .describe(
     'The unfreezing schedule: a preset or a list of stages. Default: train the new head and any adapters until the ' +
