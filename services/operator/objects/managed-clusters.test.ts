@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { parse } from 'yaml';
+import { gpuNodes, type NodeType } from '../testing/cloud-nodes.ts';
 import { aJob } from '../testing/some-facts.ts';
 import { brokerObjects } from './broker.ts';
 import { coordinatorObjects } from './coordinator.ts';
@@ -182,4 +183,13 @@ it("the documented settings for spot nodes spread a job's trainers across nodes"
   };
   assert.deepEqual(selector, selectorOf(job, 'trainer'));
   assert.deepEqual([spec.affinity, maxSkew, topologyKey], [undefined, 1, 'kubernetes.io/hostname']);
+});
+
+it("the guide's GPU test tolerates the taints of every provider's GPU nodes", async () => {
+  const [, overrides = ''] =
+    /kubectl run gpu-test.*?--overrides='(.*?)'/s.exec(await read('docs/videos-on-gpus.md')) ?? [];
+  const tolerations: Readonly<Record<string, string>>[] = JSON.parse(overrides).spec.tolerations;
+  const isTolerated = ({ key, value }: NodeType['taints'][number]): boolean =>
+    tolerations.some((one) => one.key === key && (one.operator === 'Exists' || one.value === value));
+  for (const [provider, { taints }] of Object.entries(gpuNodes)) assert.ok(taints.every(isTolerated), provider);
 });

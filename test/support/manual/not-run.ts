@@ -9,7 +9,7 @@ export const notRun: Readonly<Record<string, readonly string[]>> = {
   'needs a cluster with a GPU node': [
     'kubectl run gpu-test --rm --attach --restart=Never --pod-running-timeout=15m ' +
       '--image=registry.example.com/team/thaw-trainer:dev --override-type=strategic ' +
-      `--overrides='{"spec": {"tolerations": [{"key": "nvidia.com/gpu", "operator": "Exists"}], ` +
+      `--overrides='{"spec": {"tolerations": [{"key": "nvidia.com/gpu", "operator": "Exists"}, {"key": "sku", "value": "gpu"}], ` +
       `"containers": [{"name": "gpu-test", "resources": {"limits": {"nvidia.com/gpu": 1}}}]}}' ` +
       '--command -- thaw doctor --gpu',
   ],
