@@ -23,7 +23,7 @@ export interface Facts {
   readonly pods: readonly PodFacts[];
   /** Terminated or lost pods that the API server still lists, newest first. The operator does not wait for them. */
   readonly gone: readonly GonePod[];
-  /** Terminating pods of a deleted job with the same name. They still hold the output folder and devices. */
+  /** Pods of a deleted job with the same name, which hold the output folder, or else its Deployments that can create some. */
   readonly earlier: readonly string[];
   readonly coordinator: CoordinatorFacts;
   /** The job's Kueue state, or null if Kueue does not manage it. */

@@ -107,6 +107,12 @@ describe('a job with the same name as a deleted job', () => {
     assert.equal(condition(status, 'Running'), 'False EarlierJobEnding');
     assert.equal(reconcile(someFacts({ earlier })).needsObjects, true, 'it has begun already');
   });
+
+  it('starts no coordinator if a pod of the deleted job appears after its Deployments were created', () => {
+    const facts = someFacts({ earlier: ['digits-99999-coordinator-x'], pods: [], says: null });
+    const deployments = new Map([...facts.deployments].map(([role, one]) => [role, { ...one, replicas: 0 }]));
+    assert.equal(reconcile({ ...facts, deployments }).replicas.coordinator, 0);
+  });
 });
 
 describe('Pending trainer pods', () => {

@@ -100,9 +100,9 @@ function suspending(facts: Facts): Wanted {
   return { replicas: teardownReplicas(facts), request: null };
 }
 
-/** Whether the job has to wait for pods of an earlier job of this name, which still write into its folder. */
+/** Whether the job's coordinator may not start yet, because an earlier job of this name can still write into its folder. */
 export function waitsForEarlier({ deployments, earlier }: Facts): boolean {
-  return deployments.size === 0 && earlier.length > 0;
+  return earlier.length > 0 && (deployments.get('coordinator')?.replicas ?? 0) === 0;
 }
 
 function afterEnd(facts: Facts): Wanted['replicas'] {

@@ -100,6 +100,18 @@ it('a recreated job does not start until the pods of the deleted job have termin
   assert.match(conditionOf(current() ?? job, 'Running')?.message ?? '', /terminating: trainer-pod$/);
 });
 
+it('a recreated job does not start while a Deployment of the deleted job could still create a pod', async (context) => {
+  const { api, job, start, current, untilReplicas } = await aCluster(context);
+  await makeObjects(api, { ...job, metadata: { ...job.metadata, uid: 'old' } }, { settings, key: someKey });
+  const earlier = api.all('Deployment');
+  for (const one of earlier) api.change(one, { spec: { replicas: 1 } });
+  await start();
+  await api.until(() => current()?.status);
+  assert.equal(conditionOf(current() ?? job, 'Running')?.reason, 'EarlierJobEnding');
+  for (const one of earlier) api.delete(one);
+  await untilReplicas(1, 1, 0);
+});
+
 it('a queued job gets its Deployments only after Kueue admits it, and runs on the assigned nodes', async (context) => {
   const { api, job, start, current, untilReplicas, deployment } = await aCluster(context);
   api.change(job, { metadata: inQueue });

@@ -162,17 +162,24 @@ export function runOperator(options: OperatorOptions): Operator {
     });
     const factsByRole = new Map(deploymentsByRole.map(([role, one]) => [role, deploymentFacts(one)]));
     const now = clock.wall();
-    const earlierPods = [...pods.objects.values()].filter(({ metadata: { namespace, labels: found } }) => {
+    const isOfEarlierJob = ({ metadata: { namespace, labels: found } }: KubernetesObject): boolean => {
       const hasSameName = namespace === job.metadata.namespace && found?.[labels.job] === job.metadata.name;
       return hasSameName && found[labels.uid] !== job.metadata.uid;
-    });
+    };
+    const earlierPods = partitionByLiveness([...pods.objects.values()].filter(isOfEarlierJob), now).pods;
+    const earlierDeployments = [...deployments.objects.values()].filter(
+      (one) => isOfEarlierJob(one) && one.spec.replicas,
+    );
     const isForeign = taken.isForeign(job);
     return {
       job,
       deployments: factsByRole,
       isForeign,
       ...partitionByLiveness(ownedBy(pods, job), now),
-      earlier: partitionByLiveness(earlierPods, now).pods.map(({ name }) => name),
+      earlier:
+        earlierPods.length > 0
+          ? earlierPods.map(({ name }) => name)
+          : earlierDeployments.map(({ metadata }) => metadata.name),
       coordinator: await links.facts(job, !isForeign && (factsByRole.get('coordinator')?.replicas ?? 0) > 0),
       queue: await workloads.facts(job),
       refusals: preprocessing.refusals(job),
