@@ -26,7 +26,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: grafana
-          image: grafana/grafana:11.6.16
+          image: grafana/grafana:12.4.11
           env:
             # There is no login; access requires permission to port-forward.
             - {name: GF_AUTH_ANONYMOUS_ENABLED, value: 'true'}
