@@ -5,6 +5,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { chosenTensorflow, engineDirectory, platformName } from './locations.mjs';
+import { unpackNotices } from './notices.mjs';
 import { cudaLibraries, tensorflowGpu } from './pins.mjs';
 import { fetchWheel, unpack } from './wheel.mjs';
 
@@ -66,11 +67,13 @@ export async function fetchEngine(env) {
 }
 
 /**
- * Downloads a wheel and unpacks the files whose names start with one of `members`.
+ * Downloads a wheel and unpacks its notices and the files whose names start with one of `members`.
  * @param {Parameters<typeof fetchWheel>[0]} pin @param {string} target @param {string[]} members
  */
 export async function unpackWheel(pin, target, members) {
   const download = path.join(target, 'wheel');
-  await unpack(await fetchWheel(pin, download), target, members);
+  const wheel = await fetchWheel(pin, download);
+  await unpack(wheel, target, members);
+  await unpackNotices(pin, wheel, target);
   await rm(download, { recursive: true });
 }

@@ -1,6 +1,7 @@
 // What a builder is given: small files stand for the large parts, and one small package for those of an image.
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
@@ -13,6 +14,7 @@ import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { engineUnavailableReason } from '../../setup/engine.mjs';
 import { cachedFfmpeg, cachedNatsServer, engineDirectory } from '../../setup/locations.mjs';
+import { ffmpeg, tensorflow } from '../../setup/pins.mjs';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import { filesBelow } from '../cluster/workspace/files-below.ts';
 import { watchScratch } from '../testing/scratch-folders.ts';
@@ -23,6 +25,7 @@ import { partsKey, writeParts } from './image-parts.ts';
 
 const image = { ...thawImage, packages: ['commander'], hasExamples: false };
 const trainer = { ...trainerImage, packages: [] };
+const notices = 'licenses/tensorflow-cpu/tensorflow/THIRD_PARTY_NOTICES.txt';
 const skip = engineUnavailableReason({}) ?? false;
 
 async function aCache(context: TestContext) {
@@ -104,6 +107,7 @@ test('the trainer image includes nats-server and the stripped TensorFlow librari
     [ptxas]: '',
     [libdevice]: '',
     [`${first}.stripped`]: 'from before',
+    [notices]: '',
     'nvidia/a.so.1': '',
     'nvidia/a.h': '',
     'nvidia/cudnn/lib/libcudnn.so.9': '',
@@ -115,8 +119,10 @@ test('the trainer image includes nats-server and the stripped TensorFlow librari
     ...['Containerfile', 'check-base.cjs'],
     'cudnn/engine/nvidia/cudnn/lib/libcudnn.so.9',
     ...['nvidia/a.so.1', ptxas, libdevice, first, second].map(inEngine),
+    `engine/${notices}`,
     'packages/bin/nats-server',
     'video/bin/ffmpeg',
+    ...['Apache-2.0', 'GPL-3.0', 'LGPL-3.0', 'NOTICE'].map((name) => `video/licenses/${name}.txt`),
   ]);
   const read = (name: string) => readFile(path.join(folder, name), 'utf8');
   assert.equal(await read(inEngine(first)), 'from before');
@@ -127,6 +133,33 @@ test('the trainer image includes nats-server and the stripped TensorFlow librari
     await read('Containerfile'),
     /COPY video\/ .*\nCOPY engine\/ .*\nCOPY cudnn\/ \/thaw\/\nCOPY packages\//,
   );
+});
+
+test('an engine that was installed without its notices gets them from its wheel, once', { skip }, async (context) => {
+  const [env, scratch] = [await aCache(context), await temporaryFolder(context)];
+  const license = `tensorflow_cpu-${tensorflow.version}.dist-info/licenses/LICENSE`;
+  const members = { [license]: '', 'tensorflow/THIRD_PARTY_NOTICES.txt': '', 'tensorflow/__init__.py': '' };
+  await writeFiles(scratch, members);
+  execFileSync('python3', ['-m', 'zipfile', '-c', 'a.whl', ...(await readdir(scratch))], { cwd: scratch });
+  const { calls } = await programsOnPath(context, {
+    strip: ': > "$3"',
+    python3: `for last; do :; done
+      if [ "$3" = download ]; then cp '${scratch}/a.whl' "$last"; else PATH='${process.env.PATH}' exec python3 "$@"; fi`,
+  });
+  await writeFiles(engineDirectory(env), { 'tensorflow/libtensorflow_cc.so.2': '' });
+  for (const folder of [await temporaryFolder(context), await temporaryFolder(context)]) {
+    await writeParts(trainer, env, folder);
+    const found = await filesBelow(path.join(folder, 'engine/licenses/tensorflow-cpu'));
+    assert.deepEqual(found.sort(), Object.keys(members).slice(0, 2).sort());
+  }
+  assert.equal((await calls()).filter((call) => call.includes('pip download')).length, 1);
+  assert.deepEqual((await readdir(engineDirectory(env))).sort(), ['licenses', 'tensorflow']);
+});
+
+test("the images' notice names the pinned ffmpeg", async () => {
+  const notice = await readFile(new URL('./licenses/NOTICE.txt', import.meta.url), 'utf8');
+  for (const name of [`${ffmpeg.package} ${ffmpeg.version}`, `n${ffmpeg.program}`])
+    assert.ok(notice.includes(name), name);
 });
 
 test('the cache key of the dependency image changes with the npm packages and the TensorFlow build', {

@@ -4,7 +4,7 @@ import { chmod, copyFile, link, lutimes, mkdir, readdir, stat } from 'node:fs/pr
 import path from 'node:path';
 
 /** Matches runtime files and licenses. Type declarations, native sources and docs are excluded. */
-const runtimeFilePattern = /(\.(c?js|json|node|wasm|proto)|\.so(\.\d+)*)$|^licen[cs]e/i;
+const runtimeFilePattern = /(\.(c?js|json|node|wasm|proto)|\.so(\.\d+)*)$|^(licen[cs]e|notice|copying)/i;
 /** Matches the files with which TensorFlow compiles GPU kernels at run time. */
 const cudaCompilerPattern = /^(ptxas|libdevice\.\d+\.bc)$/;
 

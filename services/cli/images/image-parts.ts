@@ -1,5 +1,5 @@
-// Lays out an image's third-party dependencies ("parts"): engine, npm packages, nats-server, ffmpeg and the digits
-// example.
+// Lays out an image's third-party dependencies ("parts"): engine, npm packages, nats-server, ffmpeg, their
+// licenses and the digits example.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -24,14 +24,17 @@ import {
   natsServerPath,
   repositoryRoot,
 } from '../../setup/locations.mjs';
+import { engineNotices } from '../../setup/notices.mjs';
 import { run } from '../../setup/run.mjs';
 import { partsContainerfile } from './containerfile.ts';
 import { copyOne, copyRuntimeFiles, linkOrCopy } from './copy-files.ts';
 import type { ImageContents } from './image-list.ts';
 
 /** Increment this when the layout changes. */
-const layoutVersion = 6;
+const layoutVersion = 7;
 const baseCheck = fileURLToPath(new URL('./check-base.cjs', import.meta.url));
+/** The texts that the wheels of ffmpeg and nats-server, and the package of libvips, do not provide. */
+const licenses = fileURLToPath(new URL('./licenses', import.meta.url));
 
 interface PackageFile {
   readonly version?: string;
@@ -56,6 +59,7 @@ export async function partsKey(image: ImageContents, env: NodeJS.ProcessEnv): Pr
   const key = createHash('sha256').update(JSON.stringify(keyInputs)).update(containerfileOf(image, env));
   return key
     .update(await readFile(baseCheck))
+    .update(await readFile(path.join(licenses, 'NOTICE.txt')))
     .digest('hex')
     .slice(0, 16);
 }
@@ -88,7 +92,11 @@ export async function writeParts(image: ImageContents, env: NodeJS.ProcessEnv, c
   const layers = layersOf(image, env);
   for (const folder of [...layers, 'cache']) await mkdir(path.join(context, folder), { recursive: true });
   await linkOrCopy(cachedFfmpeg(env), path.join(context, 'video', 'bin', 'ffmpeg'));
-  if (engine !== null) await writeEngine(engine, path.join(context, 'engine', 'engine'));
+  await cp(licenses, path.join(context, 'video', 'licenses'), { recursive: true });
+  if (engine !== null) {
+    await writeEngine(engine, path.join(context, 'engine', 'engine'));
+    await cp(await engineNotices(env), path.join(context, 'engine', 'licenses'), { recursive: true });
+  }
   for (const name of cudaLayersOf(image, env)) {
     const inLayer = (layer: string): string => path.join(context, layer, 'engine', 'nvidia', name);
     await mkdir(path.dirname(inLayer(name)), { recursive: true });
@@ -128,6 +136,9 @@ async function strip(library: string): Promise<string> {
 async function writePackages(image: ImageContents, env: NodeJS.ProcessEnv, target: string): Promise<void> {
   for (const { folder, installPath } of packageClosure(repositoryRoot, image.packages)) {
     await copyRuntimeFiles(folder, path.join(target, installPath));
+    // This package has its license notices only in its README.
+    if (installPath.includes('@img/sharp-libvips-'))
+      await copyOne(path.join(folder, 'README.md'), path.join(target, installPath, 'README.md'));
   }
   if (image.hasExamples) {
     const cache = cacheDirectory(env);

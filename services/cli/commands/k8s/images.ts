@@ -19,7 +19,10 @@ import { type ImageName, images } from '../../images/image-list.ts';
 import { hasCuda } from '../../images/image-parts.ts';
 import { overlayFiles, type PushedImage, writeOverlay } from '../../images/registry-overlay.ts';
 
-/** The default base image: the newest Node.js release line that Thaw supports, with glibc and libstdc++. */
+/**
+ * The default base image, with glibc and libstdc++. Node.js 22 gets security fixes until 2027-04-30. Version 24 rounds
+ * powers differently, so stopped jobs with `layerDecay` could not resume on it.
+ */
 const baseDefault = 'node:22-bookworm-slim';
 /** Names the latest build. overlays/dev refers to it. */
 const tagDefault = 'dev';
