@@ -24,6 +24,12 @@ export const compileModeNames: Readonly<Record<CompileMode, string>> = {
 /** The first compute capability with bfloat16 and with cuDNN's attention (Ampere). */
 export const bfloat16CapabilityMin = 8;
 
+/**
+ * The last compute capability on which the pinned cuDNN has a deterministic backward pass of attention (Hopper).
+ * Capability 10 needs cuDNN 9.18.1, and NVIDIA's Transformer Engine does not use it on 12.
+ */
+const fusedBackwardCapabilityMax = 9;
+
 /** Reads the major compute capability from an engine class's `gpu`; null for a CPU. */
 export function capabilityOf(gpu: string): number | null {
   return gpu === '' ? null : Number(/compute capability (\d+)/.exec(gpu)?.[1]);
@@ -34,12 +40,16 @@ interface CompileTarget {
   readonly capability: number | null;
   readonly products?: MatmulPrecision | undefined;
   readonly hasFusableAttention: boolean;
+  /** Whether a gradient flows through such an attention layer. */
+  readonly trainsAttention: boolean;
 }
 
 /** Returns the compiled modes that suit the target, fastest first. */
-export function compileModesFor({ capability, products, hasFusableAttention }: CompileTarget): CompileMode[] {
+export function compileModesFor(target: CompileTarget): CompileMode[] {
+  const { capability, products, hasFusableAttention, trainsAttention } = target;
   if (products === 'float32' || (capability !== null && capability < bfloat16CapabilityMin)) return ['float32'];
-  return capability !== null && hasFusableAttention ? ['fusedAttention', 'bfloat16'] : ['bfloat16'];
+  if (capability === null || !hasFusableAttention) return ['bfloat16'];
+  return !trainsAttention || capability <= fusedBackwardCapabilityMax ? ['fusedAttention', 'bfloat16'] : ['bfloat16'];
 }
 
 /** Explains why a slower mode runs; null if the fastest one passed. */

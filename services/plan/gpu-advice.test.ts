@@ -113,3 +113,20 @@ test('the suggested micro-batch keeps every activation tensor below 2^31 element
   const { advised } = gpuBatches(wide, { name: 'unlimited', memoryBytes: 1e15 });
   assert.deepEqual([advised?.shards, advised?.microBatch], [4, 32]);
 });
+
+test("the GPU memory estimate includes the padded workspace of fused attention's backward pass", async () => {
+  const prepared = await aGpuJob();
+  const job = { ...prepared.job, trainers: { ...prepared.job.trainers, compile: true } };
+  const planned = prepared.stages[0] ?? assert.fail();
+  // With so many samples, the backward pass needs more than inference.
+  const stage = { ...planned, stage: { ...planned.stage, microBatch: 128 } };
+  const replaced = prepared.graph.layers.findLast(({ path }) => path.startsWith('backbone/'));
+  const bytesFor = (positions: number): number => {
+    const attention = { kind: 'Attention', config: { heads: 1 }, outputShape: [positions, 8] };
+    const layers = prepared.graph.layers.map((layer) => (layer === replaced ? { ...layer, ...attention } : layer));
+    return gpuMemoryBytes({ ...prepared, job, graph: { ...prepared.graph, layers } } as PreparedJob, stage);
+  };
+  // Only the workspace grows in tiles of 64 positions.
+  const [within, across] = [bytesFor(1024) - bytesFor(1022), bytesFor(1026) - bytesFor(1024)];
+  assert.ok(Math.abs((across - within) / (128 * 2 * (1088 ** 2 - 1024 ** 2)) - 1) < 0.01, `${within} ${across}`);
+});

@@ -1,4 +1,4 @@
-// Estimates the peak of TensorFlow's GPU allocator in a stage. The CUDA context and cuDNN's workspace come on top.
+// Estimates the peak of TensorFlow's GPU allocator in a stage. The CUDA context and convolution workspaces come on top.
 // Cached features are left out, because a trainer evicts them when it needs the memory.
 // test/gpu/memory.gpu.ts compares the estimate with the allocator. Video jobs get their activation checkpoints from this
 // estimate, so a change that moves those needs a new version of `spec.defaults`.
@@ -7,7 +7,7 @@ import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
-import { attentionScores, isFusableAttention } from '@thaw/graph/layers/attention.ts';
+import { attentionScores, fusedWorkspaceBytes, isFusableAttention } from '@thaw/graph/layers/attention.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { rankedCount } from '@thaw/graph/stages/ranked.ts';
@@ -46,7 +46,12 @@ export function gpuMemoryBytes(prepared: SizedJob, planned: PreparedStage): numb
   const rounded = isMixed ? Math.max(...parts.map((layers) => roundedKernelBytes(prepared, layers))) : 0;
   // The backward pass holds the saved activations, and the gradients of the activations that are live at once.
   const sampleFloats = Math.max(...saved) + largestLive(graph, partition.suffix, shareOf);
-  const activations = floatBytes * stage.microBatch * sampleFloats + rounded;
+  // The layers take turns with the workspace.
+  const workspace = Math.max(
+    0,
+    ...parts.flat().map((layer) => (isFused(layer, isMixed) ? fusedWorkspaceBytes(layer) : 0)),
+  );
+  const activations = stage.microBatch * (floatBytes * sampleFloats + workspace) + rounded;
   const { vectors, waiting, update } = stepVectorBytes(prepared, planned, gradient);
   // Gradients replace activations during the backward pass, and are then copied into one vector.
   const backward = waiting + Math.max(activations + (1 - 1 / saved.length) * gradient, 2 * gradient);
@@ -167,7 +172,7 @@ function savedFloats(
 /** Floats per sample that a layer saves in addition to its inputs. */
 function internalFloats(layer: Layer, isMixed: boolean): number {
   const { kind, config, dropout } = layer;
-  if (isMixed && !dropout && isFusableAttention(layer)) return 0;
+  if (isFused(layer, isMixed)) return 0;
   // Attention saves its probabilities, and with dropout also the mask and their product.
   if (kind === 'Attention') return (dropout ? 3 : 1) * attentionScores(layer);
   const activation = /^(ReLU|Softmax)$/.test(kind) ? kind.toLowerCase() : String(config.activation ?? 'linear');
@@ -176,4 +181,8 @@ function internalFloats(layer: Layer, isMixed: boolean): number {
   // A compiled backward pass recomputes an activation from its input.
   const tensors = Math.min(activationTensors[activation] ?? 3, isMixed ? 0.5 : 3);
   return floatsOf(layer) * (tensors + normalized + masks);
+}
+
+function isFused(layer: Layer, isMixed: boolean): boolean {
+  return isMixed && !layer.dropout && isFusableAttention(layer);
 }

@@ -3,7 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { checkEngines } from '@thaw/cli/doctor/engine-checks.ts';
-import { videoBlocks } from '@thaw/cli/doctor/self-test/check-compilation.ts';
+import { videoBlocks, withFallback } from '@thaw/cli/doctor/self-test/check-compilation.ts';
 import type { WorkloadCheck } from '@thaw/cli/doctor/self-test/check-workload.ts';
 import { reportName, type SelfTestOptions, selfTest } from '@thaw/cli/doctor/self-test/self-test.ts';
 import { cnn, transformer } from '@thaw/cli/doctor/self-test/workloads.ts';
@@ -69,4 +69,15 @@ it('the GPU self-test checks and times the compiled blocks, simulated by the CPU
   const { status, passed, stdout } = await runSelfTest(context, { THAW_TEST_DEVICE_PATH: '1' }, options);
   assert.deepEqual([status, passed], [0, [true, true]], stdout);
   assert.match(stdout, /compiled, bfloat16 +[1-9][\d.,]* ms per clip/);
+});
+
+it('the GPU self-test only warns about a mode from which jobs fall back to another compiled one', () => {
+  const [passed, failed] = [
+    { ok: true, found: '' },
+    { ok: false, found: 'SIGABRT' },
+  ];
+  assert.deepEqual([withFallback(failed, []).ok, withFallback(failed, [failed]).ok], [false, false]);
+  const { ok, isWarning, found } = withFallback(failed, [passed]);
+  assert.deepEqual([ok, isWarning, found.includes('SIGABRT')], [true, true, true]);
+  assert.equal(withFallback(passed, [passed]), passed);
 });

@@ -138,6 +138,12 @@ export function isFusableAttention(layer: Layer): boolean {
   return fitsHeads && fitsLength && numberOf(layer, 'cap', 0) === 0 && windowOf(layer) >= positions;
 }
 
+/** Bytes per sample of the workspace of cuDNN's deterministic backward pass: 16-bit scores, padded to tiles of 64. */
+export function fusedWorkspaceBytes(layer: Layer): number {
+  const positions = (layer.outputShape[0] as number) / sequencesOf(layer);
+  return 2 * sequencesOf(layer) * countOf(layer, 'heads') * (64 * Math.ceil(positions / 64)) ** 2;
+}
+
 /** Returns the sliding-window size, including the query's own position, or infinity if there is no window. */
 export function windowOf(layer: ConfiguredLayer): number {
   if (layer.config.window === undefined) return Number.POSITIVE_INFINITY;

@@ -8,7 +8,7 @@ import type { InputBlock, LoadBlock } from '../cache/input-level.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import { probeSamples } from '../train/probe/probe.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
-import { chooseCompileMode } from './choose-mode.ts';
+import { backwardLayersOf, chooseCompileMode } from './choose-mode.ts';
 import { runTrialProcess } from './trial-process.ts';
 
 interface CheckedJob {
@@ -45,6 +45,7 @@ async function checkJob({ link, welcome, context, loadBlock, cacheDirectory }: C
   return chooseCompileMode({
     graph: context.graph,
     products: context.job.trainers.products,
+    backwardLayers: backwardLayersOf(context.graph, context.job.stages),
     tryMode: (mode, ending) => runTrialProcess({ ...request, mode }, ending),
     signal,
   });

@@ -4,7 +4,7 @@ import { videoBlocks } from '@thaw/cli/doctor/self-test/check-compilation.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { EngineModel } from '../engine/engine.ts';
-import { type CompileCheck, chooseCompileMode } from './choose-mode.ts';
+import { backwardLayersOf, type CompileCheck, chooseCompileMode } from './choose-mode.ts';
 import { repeated } from './try-program.ts';
 
 type Gradient = Readonly<Record<string, readonly number[]>>;
@@ -81,4 +81,17 @@ it('a compiled result that changes in its last repetition fails the trial', () =
   assert.throws(() => repeated({ isCompiled: true } as EngineModel, 'gradient', compute), {
     code: 'EngineUnavailable',
   });
+});
+
+it('from Blackwell on, fused attention is offered only if no stage has a backward pass through it', async () => {
+  const graph = videoBlocks();
+  const modesFor = (...trainable: string[]) => {
+    const backwardLayers = backwardLayersOf(
+      graph,
+      trainable.map((selector) => ({ select: [selector] })),
+    );
+    return Promise.all(['8.0', '9.0', '10.0', '12.0'].map((gpu) => chosen(async () => ({}), { backwardLayers }, gpu)));
+  };
+  assert.deepEqual(await modesFor('head/**'), Array(4).fill('fusedAttention'));
+  assert.deepEqual(await modesFor('head/**', 'adapters'), ['fusedAttention', 'fusedAttention', 'bfloat16', 'bfloat16']);
 });

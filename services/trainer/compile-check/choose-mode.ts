@@ -4,8 +4,12 @@
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { isFusableAttention } from '@thaw/graph/layers/attention.ts';
+import { partitionFor } from '@thaw/graph/stages/partition.ts';
+import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { type CompileChoice, type CompileMode, capabilityOf, compileModesFor } from '@thaw/job/compilation.ts';
 import type { MatmulPrecision } from '@thaw/job/resolved-job.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { disagreement, type Quantity } from './quantities.ts';
 
 export interface Trial {
@@ -17,6 +21,8 @@ export interface Trial {
 export interface CompileCheck {
   readonly graph: Graph;
   readonly products?: MatmulPrecision | undefined;
+  /** The paths of the layers that the backward pass runs through. Absent in inference. */
+  readonly backwardLayers?: readonly string[];
   /** Computes in a new process, which `signal` kills. Rejects if it fails or hangs, or if a repetition gives other results. */
   tryMode(mode: CompileMode, signal: AbortSignal): Promise<Trial>;
   readonly signal: AbortSignal;
@@ -39,13 +45,28 @@ export async function chooseCompileMode(check: CompileCheck): Promise<CompileCho
 }
 
 export function candidateModes(
-  { graph, products }: Pick<CompileCheck, 'graph' | 'products'>,
+  { graph, products, backwardLayers = [] }: Pick<CompileCheck, 'graph' | 'products' | 'backwardLayers'>,
   gpu: string,
 ): CompileMode[] {
+  const fusable = graph.layers.filter(isFusableAttention);
   return compileModesFor({
     capability: capabilityOf(gpu),
     products,
-    hasFusableAttention: graph.layers.some(isFusableAttention),
+    hasFusableAttention: fusable.length > 0,
+    // The head runs op by op in every mode.
+    trainsAttention: fusable.some(({ path }) => !path.startsWith('head/') && backwardLayers.includes(path)),
+  });
+}
+
+/** The suffixes of all stages. Any block may become one of those that `ranked(n)` selects. */
+export function backwardLayersOf(
+  graph: Graph,
+  stages: readonly Pick<ResolvedStage, 'select' | 'boundary'>[],
+): string[] {
+  return stages.flatMap((planned) => {
+    const stage = withEveryBlock(planned, graph);
+    const trainable = selectTrainable(graph, stage.select).tensors.map(({ name }) => name);
+    return partitionFor(graph, trainable, stage.boundary).suffix;
   });
 }
 

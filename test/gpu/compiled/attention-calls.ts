@@ -12,6 +12,7 @@ export const attentionCases = [
     isCausal: false,
   },
   { name: 'SmolLM2, training', shape: [2, 9, 128, 64], keyHeads: 3, isTaped: true, hasBias: true, isCausal: true },
+  { name: 'SmolLM2, a short bucket', shape: [2, 9, 64, 64], keyHeads: 3, isTaped: true, hasBias: true, isCausal: true },
 ];
 
 /** The module's parameters must be the queries, keys, values, the bias if any, and the output's gradient. */
@@ -22,6 +23,7 @@ export function attentionCalls(hlo: string): object[] {
   const originOf = (name: string): string => {
     const { op, operands = '', rest = '' } = byName.get(name) ?? {};
     if (op === undefined || op === 'parameter') return `${op} ${operands}`;
+    if (op === 'constant') return `constant ${operands}`;
     return op === 'get-tuple-element' ? `forward result ${/index=(\d)/.exec(rest)?.[1]}` : originOf(operands);
   };
   return [...byName.values()]

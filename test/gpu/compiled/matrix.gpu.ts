@@ -68,15 +68,15 @@ describe('a job falls back from a defect', { concurrency }, () => {
 });
 
 describe('the large video job compiles for compute capability', { concurrency }, () => {
-  for (const capability of ['7.5', '8.0', '8.9', '9.0', '12.0']) {
+  for (const capability of ['7.5', '8.0', '8.9', '9.0', '10.0', '12.0']) {
     it(capability, async (context) => {
       const job = await aGpuJob(context, largeVideoWorkload({ cut: 'block_2_add2' }), {
         NULL_GPU_CAPABILITY: capability,
       });
       const { counters } = await trainOnGpu(job, ...compiled);
       const { compilation, stages } = await reportIn(job.out);
-      const expected = capability === '7.5' ? ['float32', false] : ['fusedAttention', true];
-      assert.deepEqual([compilation?.mode, 'flops attention bf16' in counters], expected);
+      const mode = { '7.5': 'float32', '10.0': 'bfloat16', '12.0': 'bfloat16' }[capability] ?? 'fusedAttention';
+      assert.deepEqual([compilation?.mode, 'flops attention bf16' in counters], [mode, mode === 'fusedAttention']);
       assert.ok(Number(stages[1]?.history[0]?.tflopsPerGpu) > 0);
     });
   }

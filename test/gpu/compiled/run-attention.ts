@@ -1,4 +1,5 @@
-// Compiles and launches each case of fused attention, as one program with its backward pass.
+// Compiles and launches each case of fused attention, as one program with its backward pass. The argument is
+// EngineOptions.inheritedCpuFeatures.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
@@ -7,7 +8,8 @@ import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorfl
 import { attentionCases } from './attention-calls.ts';
 
 const options = { kind: 'tensorflow', threads: 1, gpus: 1, compileMode: 'fusedAttention' } as const;
-await createEngine(options);
+const { engineClass } = await createEngine({ ...options, inheritedCpuFeatures: process.argv[2] });
+process.stdout.write(engineClass.cpuFeatures);
 const compile = compileGraphs(tensorflowBackend(), options);
 for (const { shape, keyHeads, isTaped, hasBias, isCausal } of attentionCases) {
   const [batch = 0, , length = 0, size = 0] = shape;

@@ -1,6 +1,6 @@
 // cuDNN 9. A backend API descriptor is a list of attributes, stored as they are set. Every operation graph gets one
-// deterministic engine without a workspace, so this cannot show which graphs the real library rejects or how much
-// workspace it needs.
+// deterministic engine, so this cannot show which graphs the real library rejects. Only the backward pass of attention
+// has a workspace, whose size is that of the formula in cuDNN's frontend.
 #include "null-gpu.h"
 
 // cudnnBackendAttributeName_t values.
@@ -17,9 +17,9 @@ enum { F32 = 0, F16 = 2, BF16 = 9 };
 enum { ATTRIBUTES_MAX = 16, VALUE_BYTES = 128 };
 typedef struct { int name; int64_t count; union { char bytes[VALUE_BYTES]; int64_t longs[VALUE_BYTES / 8]; int number; }; } Attribute;
 // A descriptor's compute cost, propagated from an operation to its graph, engine, configuration and plan.
-typedef struct { double flops, bytes; int type, is_attention; } Work;
+typedef struct { double flops, bytes, workspace; int type, is_attention; } Work;
 // XLA serializes the plans of attention when it compiles, and loads them when it runs.
-#define WORK_JSON "[%lf,%lf,%d,%d]"
+#define WORK_JSON "[%lf,%lf,%lf,%d,%d]"
 typedef struct { int used; Attribute attributes[ATTRIBUTES_MAX]; Work work; int is_counted; } Descriptor;
 
 static size_t width_of(int type) {
@@ -49,6 +49,12 @@ static double uncounted_bytes(Descriptor *tensor) {
   return is_virtual && is_virtual->bytes[0] ? 0 : elements(tensor, 0) * (type == F16 || type == BF16 ? 2 : 4);
 }
 
+// The bytes of a [batch, heads, queries, keys] tensor in 16 bits, with both lengths padded to a multiple of 64.
+static double score_bytes(Descriptor *scores) {
+  int64_t *sizes = find(scores, TENSOR_DIMENSIONS)->longs;
+  return 2.0 * sizes[0] * sizes[1] * ((sizes[2] + 63) / 64 * 64) * ((sizes[3] + 63) / 64 * 64);
+}
+
 // Updates the cost when an attribute is set. A convolution takes 2 FLOPs per output element and element of one filter, and
 // a matmul per output element and column of A. Only attention has matmuls.
 static void note_work(Descriptor *descriptor, int name, int64_t count, Descriptor *const *others) {
@@ -60,12 +66,18 @@ static void note_work(Descriptor *descriptor, int name, int64_t count, Descripto
     work->flops = (work->flops ? work->flops : 2) * elements(others[0], from);
     if (is_filter || name == MATMUL_A) work->type = find(others[0], TENSOR_TYPE)->number;
     work->is_attention |= name == MATMUL_A;
+    if (name == MATMUL_C) work->workspace = score_bytes(others[0]);
   } else if (name == GRAPH_OPERATIONS) {
+    int matmuls = 0;
+    double scores = 0;
     for (int at = 0; at < count; at++) {
       Work part = others[at]->work;
       if (!work->flops) work->type = part.type, work->is_attention = part.is_attention;
       work->flops += part.flops, work->bytes += part.bytes;
+      if (part.is_attention && matmuls++ == 0) scores = part.workspace;
     }
+    // The forward pass has two matmuls. The backward pass writes the gradient of the scores, and reads it again.
+    if (matmuls > 2) work->workspace = scores, work->bytes += 2 * scores;
   } else if (name == HEURISTICS_GRAPH || name == ENGINE_GRAPH || name == CONFIG_ENGINE || name == PLAN_CONFIG) {
     *work = others[0]->work;
   }
@@ -77,7 +89,8 @@ int cudnnBackendDestroyDescriptor(Descriptor *descriptor) { return free(descript
 int cudnnBackendSetAttribute(Descriptor *descriptor, int name, int type, int64_t count, const void *values) {
   if (type == DESCRIPTOR) return note_work(descriptor, name, count, values), OK;
   Work *work = &descriptor->work;
-  if (name == PLAN_JSON) return sscanf(values, WORK_JSON, &work->flops, &work->bytes, &work->type, &work->is_attention), OK;
+  if (name == PLAN_JSON)
+    return sscanf(values, WORK_JSON, &work->flops, &work->bytes, &work->workspace, &work->type, &work->is_attention), OK;
   Attribute *attribute = find(descriptor, name);
   if (!attribute && descriptor->used < ATTRIBUTES_MAX) attribute = descriptor->attributes + descriptor->used++;
   if (!attribute || count * width_of(type) > VALUE_BYTES) return OK;
@@ -96,7 +109,8 @@ int cudnnBackendGetAttribute(Descriptor *descriptor, int name, int type, int64_t
     found = 0; // no engine supports the graph
   } else if (name == PLAN_JSON) {
     Work work = descriptor->work;
-    found = 1 + snprintf(values, is_filled ? wanted : 0, WORK_JSON, work.flops, work.bytes, work.type, work.is_attention);
+    found = 1 + snprintf(values, is_filled ? wanted : 0, WORK_JSON, work.flops, work.bytes, work.workspace,
+                         work.type, work.is_attention);
   } else if (name == CONFIG_SHARED_MEMORY) {
     found = 1;
     if (is_filled) *(int32_t *)values = 0;
@@ -105,7 +119,7 @@ int cudnnBackendGetAttribute(Descriptor *descriptor, int name, int type, int64_t
     if (is_filled) (*(Descriptor **)values)->work = descriptor->work;
   } else if (name == GRAPH_ENGINES || name == ENGINE_INDEX || name == PLAN_WORKSPACE || name == CONFIG_WORKSPACE) {
     found = 1;
-    if (is_filled) *(int64_t *)values = name == GRAPH_ENGINES;
+    if (is_filled) *(int64_t *)values = name == GRAPH_ENGINES ? 1 : name == ENGINE_INDEX ? 0 : descriptor->work.workspace;
   }
   if (count) *count = found;
   return OK;

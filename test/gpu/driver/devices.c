@@ -3,7 +3,7 @@
 #include <limits.h>
 #include <unistd.h>
 
-enum { INVALID_VALUE = 1, INVALID_CONFIGURATION = 9, NO_DEVICE = 100, CUDA_VERSION = 12090 };
+enum { INVALID_VALUE = 1, INVALID_CONFIGURATION = 9, NO_DEVICE = 100, RUNTIME_VERSION = 12090 };
 enum { THREADS_PER_BLOCK = 1024, GRID_SIDE_MAX = 65535, DEVICES_MAX = 8 };
 
 // Devices ------------------------------------------------------------------------------------------------------------
@@ -64,8 +64,18 @@ static int attribute(int which) {
   }
 }
 
+// The newest CUDA version that the driver of NULL_GPU_DRIVER supports.
+static int driver_cuda_version(void) {
+  static const int versions[][2] = {{580, 13000}, {575, 12090}, {570, 12080}, {560, 12060}, {555, 12050},
+                                    {550, 12040}, {545, 12030}, {535, 12020}, {530, 12010}, {525, 12000}};
+  int driver = atoi(setting("NULL_GPU_DRIVER", "575"));
+  for (size_t at = 0; at < sizeof versions / sizeof *versions; at++)
+    if (driver >= versions[at][0]) return versions[at][1];
+  return 11080;
+}
+
 int cuInit(unsigned flags) { return device_count() > 0 ? OK : NO_DEVICE; }
-int cuDriverGetVersion(int *version) { return *version = CUDA_VERSION, OK; }
+int cuDriverGetVersion(int *version) { return *version = driver_cuda_version(), OK; }
 int cuDeviceGetCount(int *count) { return *count = device_count(), OK; }
 int cuDeviceGet(int *device, int ordinal) { return *device = ordinal, OK; }
 int cuDeviceGetName(char *name, int bytes, int device) { return snprintf(name, bytes, "%s", device_name()), OK; }
@@ -77,7 +87,7 @@ int cuGetErrorName(int error, const char **text) { return *text = "NULL_GPU_ERRO
 int cuGetErrorString(int error, const char **text) { return *text = "refused by the null driver", OK; }
 
 int cudaDriverGetVersion(int *version) { return cuDriverGetVersion(version); }
-int cudaRuntimeGetVersion(int *version) { return cuDriverGetVersion(version); }
+int cudaRuntimeGetVersion(int *version) { return *version = RUNTIME_VERSION, OK; }
 int cudaGetDeviceCount(int *count) { return (*count = device_count()) > 0 ? OK : NO_DEVICE; }
 int cudaDeviceGetAttribute(int *value, int which, int device) { return cuDeviceGetAttribute(value, which, device); }
 const char *cudaGetErrorName(int error) { return "nullGpuError"; }

@@ -53,12 +53,17 @@ interface Machine {
   readonly signal: AbortSignal;
 }
 
+interface TimedTrial extends BlocksTrial {
+  /** The whole process, which mostly loads TensorFlow and compiles kernels, as every new trainer does. */
+  readonly totalSeconds: number;
+}
+
 /** Yields one check for each mode, compared with the CPU. */
 export async function* checkCompilation(
   graph: Graph,
   { gpuId, env, signal }: Machine,
 ): AsyncGenerator<Verdict & { readonly name: string }> {
-  const run = (gpus: number, mode: CompileMode): Promise<BlocksTrial | string> => {
+  const run = async (gpus: number, mode: CompileMode): Promise<TimedTrial | string> => {
     const tryMode = (compileMode: CompileMode, abortSignal: AbortSignal) =>
       withProcess(
         { env: { ...env, CUDA_VISIBLE_DEVICES: gpuId }, weights: new Map(), abortSignal },
@@ -67,22 +72,38 @@ export async function* checkCompilation(
           return trial;
         },
       );
-    return tryCompiled({ tryMode, signal }, mode);
+    const startedAt = performance.now();
+    const trial = await tryCompiled({ tryMode, signal }, mode);
+    return typeof trial === 'string' ? trial : { ...trial, totalSeconds: (performance.now() - startedAt) / 1000 };
   };
   const gpus = gpuId === undefined ? 0 : 1;
   const [cpu, plain] = [await run(0, 'off'), await run(gpus, 'off')];
   yield { name: checkNames.off, ...verdictOf(plain, cpu) };
   if (typeof plain === 'string') return;
-  for (const mode of candidateModes({ graph }, plain.gpu).reverse())
-    yield { name: checkNames[mode], ...verdictOf(await run(gpus, mode), cpu) };
+  const backwardLayers = graph.layers.map(({ path }) => path);
+  const slower: Verdict[] = [];
+  for (const mode of candidateModes({ graph, backwardLayers }, plain.gpu).reverse()) {
+    const verdict = verdictOf(await run(gpus, mode), cpu);
+    yield { name: checkNames[mode], ...withFallback(verdict, slower) };
+    slower.push(verdict);
+  }
 }
 
-function verdictOf(trial: BlocksTrial | string, cpu: BlocksTrial | string): Verdict {
+/** Turns a failure into a warning if a slower compiled mode has passed, which shows that the GPU is healthy. */
+export function withFallback(verdict: Verdict, slower: readonly Verdict[]): Verdict {
+  if (verdict.ok || !slower.some(({ ok }) => ok)) return verdict;
+  return { ...verdict, ok: true, isWarning: true, found: `jobs fall back to the mode above: ${verdict.found}` };
+}
+
+function verdictOf(trial: TimedTrial | string, cpu: BlocksTrial | string): Verdict {
   if (typeof trial === 'string') return { ok: false, found: trial };
   if (typeof cpu === 'string') return { ok: false, found: `the reference run failed: ${cpu}` };
   const { name, error } = worstDeviation(trial.quantities, cpu.quantities, { forward: errorMax, gradient: errorMax });
   const clipMilliseconds = (1000 * (trial.sampleSeconds ?? 0) * blocks.model) / blocks.run;
   const ok = error <= errorMax;
-  const found = `${shortText(clipMilliseconds)} ms per clip, relative error ${error.toExponential(1)}`;
-  return { ok, found: ok ? found : `${found} (limit ${errorMax}) in the ${name}`, values: { clipMilliseconds, error } };
+  const { totalSeconds } = trial;
+  const times = `${shortText(clipMilliseconds)} ms per clip, ${Math.ceil(totalSeconds)} s with startup`;
+  const found = `${times}, relative error ${error.toExponential(1)}`;
+  const values = { clipMilliseconds, totalSeconds, error };
+  return { ok, found: ok ? found : `${found} (limit ${errorMax}) in the ${name}`, values };
 }

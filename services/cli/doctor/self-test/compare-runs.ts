@@ -5,6 +5,8 @@ import type { Trained } from './run-job.ts';
 
 export interface Verdict {
   readonly ok: boolean;
+  /** Set with `ok` if a failure only makes jobs slower. */
+  readonly isWarning?: boolean;
   readonly found: string;
   /** The measurements behind `found`, for the report. */
   readonly values?: object;

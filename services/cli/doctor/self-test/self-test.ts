@@ -61,9 +61,10 @@ export async function selfTest(world: World, options: SelfTestOptions): Promise<
   const text = `${JSON.stringify(report, (_, value) => (typeof value === 'string' ? redact(value) : value), 2)}\n`;
   if (options.json) writeText(stdout, text);
   if (!isImage) await writeFileAtomic(file, text, 'writing the report');
+  const warned = checks.some(({ isWarning }) => isWarning) ? ', with a warning' : '';
   print(
     report.ok
-      ? `\nAll ${checks.length} checks passed.${isImage ? '' : ` Details are in ${reportName}.`}`
+      ? `\nAll ${checks.length} checks passed${warned}.${isImage ? '' : ` Details are in ${reportName}.`}`
       : `\n${failed} of ${checks.length} checks failed. Attach ${isImage ? 'this output' : reportName} to a bug report.`,
   );
   return report.ok ? exitStatus.succeeded : exitStatus.failed;
@@ -112,8 +113,9 @@ const columns = 80;
 const labelColumns = 32;
 const linesMax = 6;
 
-function checkText({ ok, name, found }: Omit<WorkloadCheck, 'runs'>): string {
-  const label = `${ok ? 'ok    ' : 'FAILED'}  ${name}`.padEnd(labelColumns);
+function checkText({ ok, isWarning, name, found }: Omit<WorkloadCheck, 'runs'>): string {
+  const passed = isWarning ? 'warning' : 'ok';
+  const label = `${(ok ? passed : 'FAILED').padEnd(7)} ${name}`.padEnd(labelColumns);
   const lines = wrapText(found.replace(/\s+/g, ' '), columns - labelColumns);
   if (lines.length > linesMax) lines.splice(linesMax - 1, lines.length, '…');
   return label + lines.join(`\n${' '.repeat(labelColumns)}`);

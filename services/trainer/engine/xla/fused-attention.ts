@@ -1,5 +1,5 @@
-// Flash attention through XLA's custom calls into cuDNN, which never write the scores to memory. XLA does not document
-// these calls, so a test compares them with those that JAX emits.
+// Flash attention through XLA's custom calls into cuDNN, which save no scores for the backward pass. That pass needs
+// a workspace of their size to be deterministic. XLA does not document these calls, so a test compares them with JAX's.
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { AttentionOperands } from '@thaw/graph/layers/layer-kind.ts';
@@ -20,19 +20,35 @@ const contractions = {
 
 type Pass = keyof typeof contractions;
 
+/**
+ * The backward pass scores the unused keys of its last tile as 0, which gives NaN if a query's log-sum-exp is below -88.7
+ * (NVIDIA/cudnn-frontend, issue 160). A padding mask excludes them. The frontend adds one itself from version 1.15 on.
+ */
+const tileKeys = 128;
+let masksLastTile = true;
+
+/** Makes this process compute as release 0.6.0 did. The mask may select other kernels, which its runs would refuse. */
+export function leaveLastTileUnmasked(): void {
+  masksLastTile = false;
+}
+
 export function fusedAttention(
   { ops, nodeOf, tensorOf }: Trace,
   operands: AttentionOperands,
   isTaped: boolean,
 ): tf.Tensor {
   const { queries, keys, values, bias } = operands;
+  const [samples, , positions] = keys.shape as [number, number, number, number];
+  const isPadded = masksLastTile && positions % tileKeys !== 0;
   const rounded = (x: tf.Tensor): Node => ops.cast(nodeOf(x), 'bfloat16');
   const widened = (x: Node): tf.Tensor => tensorOf(ops.cast(x, 'float32'));
   const call = (pass: Pass, inputs: readonly Node[], outputs: readonly TensorSpec[]): Node[] => {
     const results = [...outputs, workspace];
     const attributes = {
       call_target_name: `__cudnn$fmha${bias ? 'ScaleBias' : ''}Softmax${pass === 'backward' ? 'Backward' : ''}`,
-      backend_config: JSON.stringify({ cudnn_fmha_backend_config: configOf(pass, operands) }),
+      backend_config: JSON.stringify({
+        cudnn_fmha_backend_config: configOf(pass, operands, isPadded && pass === 'backward'),
+      }),
       has_side_effect: false,
       result_dtypes: { dtypes: results.map(({ dtype }) => dtype) },
       result_shapes: { shapes: results.map(({ shape }) => shape) },
@@ -43,13 +59,18 @@ export function fusedAttention(
   const results: TensorSpec[] = [{ dtype: 'bfloat16', shape: queries.shape }];
   if (isTaped) results.push({ dtype: 'float32', shape: queries.shape.slice(0, -1) });
   const [output, logSumExp] = call('forward', [...qkv, ...biases], results) as [Node, Node];
-  const gradFunc = (dy: tf.Tensor): tf.Tensor[] =>
-    call('backward', [...qkv, logSumExp, rounded(dy), ...biases, output], qkv).map(widened);
+  const gradFunc = (dy: tf.Tensor): tf.Tensor[] => {
+    const lengths = isPadded ? [ops.op('Fill', [ops.vector([samples]), ops.scalar(positions, 'int32')])] : [];
+    // The queries and the keys have the same lengths.
+    const inputs = [...qkv, logSumExp, rounded(dy), ...biases, output, ...lengths, ...lengths];
+    return call('backward', inputs, qkv).map(widened);
+  };
   return tf.customGrad(() => ({ value: widened(output), gradFunc }))(queries, keys, values);
 }
 
 /** A CudnnfMHABackendConfig of XLA's backend_configs.proto. */
-function configOf(pass: Pass, { queries, keys, scale, isCausal }: AttentionOperands): object {
+function configOf(pass: Pass, { queries, keys, scale, isCausal }: AttentionOperands, isPadded: boolean): object {
+  const [causal, full] = isPadded ? ['PADDING_CAUSAL', 'PADDING'] : ['CAUSAL', 'NO_MASK'];
   const matmuls = Object.entries(contractions[pass]).map(([name, [left, right]]) => [
     `${name}_dot_dimension_numbers`,
     {
@@ -74,7 +95,7 @@ function configOf(pass: Pass, { queries, keys, scale, isCausal }: AttentionOpera
       is_dynamic_dimension: [false, false, false, false],
     },
     is_flash_attention: true,
-    mask_type: isCausal ? 'CAUSAL' : 'NO_MASK',
+    mask_type: isCausal ? causal : full,
     ...Object.fromEntries(matmuls),
     seed: 42,
     max_seg_per_batch: 1,
