@@ -60,7 +60,8 @@ async function loadTensorflow(env: NodeJS.ProcessEnv, advice: string): Promise<[
   try {
     const { engineClass, oneDnn, findsCudaLibraries, ...gpuFindings } = await describeEngine('tensorflow', env);
     const { version, cpuFeatures, device } = engineClass;
-    const found = `${version}, oneDNN ${oneDnn ? 'on' : 'off'}, CPU features: ${cpuFeatures || 'unknown'}`;
+    const cpu = device === 'GPU' ? '' : `, CPU features: ${cpuFeatures || 'unknown'}`;
+    const found = `${version}, oneDNN ${oneDnn ? 'on' : 'off'}${cpu}`;
     return [
       { part: enginePart, state: 'ok', found },
       ...checkCudaLibraries(findsCudaLibraries, advice),

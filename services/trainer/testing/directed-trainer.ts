@@ -52,6 +52,7 @@ export async function servedJob(prepared: PreparedJob, folder: string): Promise<
       dataRoot,
       stageGpuBytes: [],
       checkDigests: [],
+      inheritedCpuFeatures: '',
       sharedFolder: '',
       jobDigest: job,
       graphDigest: graph,

@@ -19,6 +19,7 @@ export interface Welcome {
   'stageGpuBytes'?: (number | string | Long)[];
   'compilation'?: (_thaw_v1_CompileChoice | null);
   'checkDigests'?: (string)[];
+  'inheritedCpuFeatures'?: (string);
   '_compilation'?: "compilation";
 }
 
@@ -38,5 +39,6 @@ export interface Welcome__Output {
   'stageGpuBytes': (number)[];
   'compilation'?: (_thaw_v1_CompileChoice__Output | null);
   'checkDigests': (string)[];
+  'inheritedCpuFeatures': (string);
   '_compilation'?: "compilation";
 }

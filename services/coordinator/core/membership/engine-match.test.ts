@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import type { Ready__Output } from '@thaw/proto/gen/thaw/v1/Ready.ts';
 import { aHello, aPlan, aReady, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { logged } from '../../testing/driver-actions.ts';
+import { welcomeMessage } from './welcome.ts';
 
 const first = aReady({ runtimeDigest: 'math' });
 const withClass = (changes: object) =>
@@ -34,6 +35,16 @@ it('a trainer with other library versions is accepted if its numerical results a
   const play = abandoned({});
   assert.ok(joins(play, 1, withClass({ version: 'node 24' })));
   assert.deepEqual([play.state.engine?.engineClass, play.state.engineChange], [first.engineClass, undefined]);
+});
+
+it('a GPU job that recorded CPU features accepts a trainer with others, and passes its own on for the cache keys', () => {
+  const onGpu = (cpuFeatures: string) => withClass({ device: 'GPU', gpu: 'A100', cpuFeatures });
+  const inherited = ({ state }: JobDriver) => welcomeMessage(state, '').inheritedCpuFeatures;
+  const play = abandoned({}, onGpu('avx2'));
+  assert.deepEqual([joins(play, 1, onGpu('')), joins(play, 2, { ...onGpu(''), probeDigest: 'other' })], [true, false]);
+  assert.deepEqual([play.state.engineChange, inherited(play)], [undefined, 'avx2']);
+  const others = [abandoned({}), abandoned({}, onGpu('')), abandoned({ allowsEngineChange: true }, onGpu('avx2'))];
+  assert.deepEqual(others.map(inherited), [undefined, undefined, undefined]);
 });
 
 it("a job that has not recorded its trainers' math functions requires all trainers to match the next one", () => {

@@ -55,8 +55,7 @@ describe('a joining trainer', () => {
     };
     play.dispatch({ kind: 'hello', hello: aHello(1) });
     const effects = play.dispatch({ kind: 'ready', from: incarnationOf(1), ready: aReady({ engineClass }) });
-    const message =
-      /^trainer-1 .*different engine class.*tensorflow 2 on T4 \[fma\], 4 .*abc.*cpu 1 on cpu \[avx2\], 1 .*abc$/;
+    const message = /^trainer-1 .*different engine class.*tensorflow 2 on T4, 4 .*abc.*cpu 1 on cpu \[avx2\], 1 .*abc$/;
     assertMatches(effects, [{ kind: 'refuse', to: incarnationOf(1), code: 'EngineClassMismatch', message }]);
     assert.match(play.state.reason, /^refused: trainer-1 .*different engine class/);
   });

@@ -234,8 +234,10 @@ function engineDifference(job: JobEngine, trainer: JobEngine): string | null {
 }
 
 function causeOfDifference(job: JobEngine, trainer: JobEngine): string | null {
-  const withoutVersion = ({ engineClass }: JobEngine): string => canonicalJson({ ...engineClass, version: '' });
-  if (withoutVersion(job) !== withoutVersion(trainer)) return 'different engine class';
+  // Up to release 0.6.0, a GPU's engine class had the features of its host's CPU.
+  const hardwareOf = ({ engineClass }: JobEngine): string =>
+    canonicalJson({ ...engineClass, version: '', ...(engineClass.gpu && { cpuFeatures: '' }) });
+  if (hardwareOf(job) !== hardwareOf(trainer)) return 'different engine class';
   if (job.uncheckedSamples !== trainer.uncheckedSamples) {
     const isSameVersion = job.engineClass.version === trainer.engineClass.version;
     return isSameVersion ? null : 'different library versions, and a sample of the determinism check is unavailable';
@@ -249,7 +251,7 @@ function causeOfDifference(job: JobEngine, trainer: JobEngine): string | null {
 function describeEngine({ engineClass, probeDigest }: JobEngine): string {
   const { engine, version, device, cpuFeatures, threads, gpu, compileMode } = engineClass;
   const mode = compileMode ? `, compile mode ${compileMode}` : '';
-  return `${engine} ${version} on ${gpu || device} [${cpuFeatures}], ${plural(threads, 'thread')}${mode}, check digest ${probeDigest}`;
+  return `${engine} ${version} on ${gpu || `${device} [${cpuFeatures}]`}, ${plural(threads, 'thread')}${mode}, check digest ${probeDigest}`;
 }
 
 /** Whether the job could adopt this member's engine without mixing two engines in one step. */

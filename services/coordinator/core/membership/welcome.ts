@@ -5,6 +5,7 @@ import type { JobState } from '../state/state.ts';
 
 export function welcomeMessage({ uid, term, runToken, plan, compilation, engine }: JobState, natsUrl: string): Welcome {
   const { artifacts } = plan;
+  const { gpu, cpuFeatures } = engine?.engineClass ?? {};
   return {
     uid,
     name: plan.name,
@@ -12,6 +13,7 @@ export function welcomeMessage({ uid, term, runToken, plan, compilation, engine 
     runToken,
     natsUrl,
     ...(engine && !plan.allowsEngineChange && { checkDigests: [engine.probeDigest, engine.runtimeDigest ?? ''] }),
+    ...(gpu && cpuFeatures && !plan.allowsEngineChange && { inheritedCpuFeatures: cpuFeatures }),
     jobDigest: artifacts.job,
     graphDigest: artifacts.graph,
     previousGraphDigest: artifacts.previousGraph ?? '',

@@ -35,9 +35,10 @@ export async function loadJobModel(
 export async function openJobEngine(
   { job, graph, source }: JobContext,
   compileMode?: CompileMode,
+  inheritedCpuFeatures?: string,
 ): Promise<Pick<LoadedModel, 'engine' | 'model'>> {
   const { engine: kind, threads, gpus, products } = job.trainers;
-  const engine = await createEngine({ kind, threads, gpus, products, compileMode });
+  const engine = await createEngine({ kind, threads, gpus, products, compileMode, inheritedCpuFeatures });
   return { engine, model: engine.loadModel(graph, source, modalityOf(job.task).toInput(job.model.preprocessing)) };
 }
 

@@ -17,7 +17,7 @@ export function reproduceSection({ report, job, origin }: PageData): Section {
     ['pretrained model', markup`<code>${report.modelDigest}</code><br>${job.model.source}: ${origin}`],
     [
       'engine class',
-      `${engineClass.engine}, ${engineClass.version}, on ${engineClass.gpu || engineClass.device} (${engineClass.cpuFeatures || 'no CPU features reported'}), ${engineClass.threads} thread${engineClass.threads === 1 ? '' : 's'}`,
+      `${engineClass.engine}, ${engineClass.version}, on ${engineClass.gpu || `${engineClass.device} (${engineClass.cpuFeatures || 'no CPU features reported'})`}, ${engineClass.threads} thread${engineClass.threads === 1 ? '' : 's'}`,
     ],
     ['determinism check', markup`<code>${report.probeDigest}</code>`],
     ['seed, shards', `${report.seed}, ${report.shards}`],

@@ -300,7 +300,7 @@ test('the reproducibility section lists the digests, engine, seed and shard coun
   ];
   assert.ok(wordsOf(reproduceSection(data(digests))).includes(said.join(' ')));
   const engineClass = { ...usual.report.engineClass, gpu: 'T4', cpuFeatures: '', threads: 4 };
-  assert.match(wordsOf(reproduceSection(data({ engineClass }))), / on T4 \(no CPU features.*\), 4 threads /);
+  assert.match(wordsOf(reproduceSection(data({ engineClass }))), / on T4, 4 threads /);
 });
 
 test("each stage's summary shows its trainable layers, settings and time breakdown", () => {
