@@ -14,7 +14,7 @@ import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
-import { candidateModes } from '@thaw/trainer/compile-check/choose-mode.ts';
+import { backwardLayersOf, candidateModes } from '@thaw/trainer/compile-check/choose-mode.ts';
 import type { EngineClass } from '@thaw/trainer/engine/engine.ts';
 import type { GeneratedAnswer, TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
 import { unkillableError, watchChild } from '@thaw/trainer/watchdog/watch-child.ts';
@@ -165,8 +165,9 @@ export async function measureJob({ weights, ...job }: TimedJob, env: NodeJS.Proc
     });
   const { compile, gpus, engine, products } = job.job.trainers;
   const gpu = compile && gpus > 0 ? (await describeEngine(engine, env)).engineClass.gpu : '';
+  const backwardLayers = backwardLayersOf(job.graph, job.job.stages);
   // The job would also fall back from a mode that fails.
-  for (const mode of gpu ? candidateModes({ graph: job.graph, products }, gpu) : []) {
+  for (const mode of gpu ? candidateModes({ graph: job.graph, products, backwardLayers }, gpu) : []) {
     const times = await measure(mode).catch(() => null);
     if (times) return times;
   }

@@ -1,18 +1,22 @@
 // The LoRA stage of a large video job hides each all-reduce behind the next step (ADR 53). Its step has the clips of a
 // round of local steps, but each micro-batch in a shard of its own, so that the work divides among more GPUs.
 
+import type { StageFacts } from '../job-facts.ts';
 import { baseShards, defaultShards } from '../schema/data.ts';
-import type { Batch, BatchFacts } from './batch-rules.ts';
 import { hasClips } from './input-rules.ts';
 import { hasLoraPreset, loraMicroBatch, type MicroBatchFacts } from './lora-preset.ts';
-import { isInVersion, type Rule } from './rule.ts';
+import { isInVersion, type Rule, type RuleContext } from './rule.ts';
+import type { ScheduleFacts } from './stage-draft.ts';
 
 const shardFactor = 4;
 /** With larger micro-batches, that many shards would leave the stage too few steps. */
 const microBatch = 2;
 const fullRateBatchMax = 128;
 
-export const videoShards: Rule<Batch, BatchFacts> = {
+export const videoShards: Rule<
+  Pick<ScheduleFacts, 'microBatch' | 'shards'>,
+  RuleContext & StageFacts & Pick<ScheduleFacts, 'spec'>
+> = {
   name: 'video-shards',
   since: 7,
   when: `\`more-shards\` applies to a video job with \`lp-lora\` and micro-batches of ${microBatch} clips`,

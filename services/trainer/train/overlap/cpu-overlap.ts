@@ -8,7 +8,8 @@ import type { ShardWork } from '../../engine/engine.ts';
 import { forecastSlot, type TensorState, valuesOf } from '../state/train-state.ts';
 import { applyUpdate } from '../state/update-rule.ts';
 import { emptyShard, type StepOptions } from '../step/training-step.ts';
-import { forecastSteps, type Overlap, type OverlappedStep, shardScale, type UploadedShard } from './overlap.ts';
+import { forecastSteps, type Overlap, type OverlappedStep, type UploadedShard } from './overlap.ts';
+import { shardScale } from './shard-scale.ts';
 
 interface CpuShard extends ShardWork, UploadedShard {}
 

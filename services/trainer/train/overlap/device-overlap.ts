@@ -13,7 +13,8 @@ import { backgroundTransfer } from '../device/device-transfer.ts';
 import { clipFactor, withSquares } from '../device/update-graph.ts';
 import type { Applied } from '../state/update-rule.ts';
 import { emptyShard, type StepOptions } from '../step/training-step.ts';
-import { forecastSteps, type Overlap, type OverlappedStep, shardScale, type UploadedShard } from './overlap.ts';
+import { forecastSteps, type Overlap, type OverlappedStep, type UploadedShard } from './overlap.ts';
+import { shardScale } from './shard-scale.ts';
 
 export interface OverlapParts {
   readonly matrix: DeviceMatrix;

@@ -45,7 +45,7 @@ const mean = (values: readonly number[]): number => values.reduce((sum, x) => su
 const bitsOf = (x: number): number => new Int32Array(Float32Array.of(Math.max(x, 2 ** -64)).buffer)[0] as number;
 const fromBits = (bits: number): number => new Float32Array(Int32Array.of(bits).buffer)[0] as number;
 
-function expectedElements({ optimizer, steps, localSteps }: Options): Element[] {
+function expectedElements({ optimizer, steps, localSteps = 1 }: Options): Element[] {
   let shared = Array.from({ length }, (): Element => ({ w: 1, m: 0, v: 0 }));
   for (let first = 1; first <= steps; first += localSteps) {
     const rates: number[] = [];
