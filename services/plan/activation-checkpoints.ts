@@ -37,3 +37,17 @@ export function withActivationCheckpoints(sized: SizedJob, stages: readonly Prep
   });
   return { ...job, stages: fitted };
 }
+
+/** The estimate that fits a GPU with 16 GB. */
+const fusedBytesMax = 12e9;
+
+/** The checkpoints are those that the uncompiled step needs, to which a job may fall back. Fused attention needs far less. */
+export function withoutFusedCheckpoints(sized: SizedJob, stages: readonly PreparedStage[]): ResolvedJob {
+  const { job } = sized;
+  const alone = { ...sized, job: { ...job, trainers: { ...job.trainers, min: 1 } } };
+  const fitted = stages.map((planned) => {
+    const stage = { ...planned.stage, fitsFused: true } as const;
+    return stage.checkpoints && gpuMemoryBytes(alone, { ...planned, stage }) <= fusedBytesMax ? stage : planned.stage;
+  });
+  return { ...job, stages: fitted };
+}

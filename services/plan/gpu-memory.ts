@@ -41,7 +41,7 @@ export function gpuMemoryBytes(prepared: SizedJob, planned: PreparedStage): numb
   const { compile, products } = prepared.job.trainers;
   const isMixed =
     compile === true && products !== 'float32' && partition.suffix.some((path) => path.startsWith('backbone/'));
-  const parts = backwardParts(graph, planned);
+  const parts = backwardParts(graph, planned, isMixed);
   const saved = parts.map((layers) => savedFloats(graph, layers, planned, isMixed));
   const rounded = isMixed ? Math.max(...parts.map((layers) => roundedKernelBytes(prepared, layers))) : 0;
   // The backward pass holds the saved activations, and the gradients of the activations that are live at once.
@@ -60,14 +60,18 @@ export function gpuMemoryBytes(prepared: SizedJob, planned: PreparedStage): numb
 }
 
 /** The layers that save activations, split at the stage's checkpoints. Frozen layers after a shared boundary save none. */
-function backwardParts({ layers }: Graph, { stage, partition, layers: trained }: PreparedStage): Layer[][] {
+function backwardParts(
+  { layers }: Graph,
+  { stage, partition, layers: trained }: PreparedStage,
+  isMixed: boolean,
+): Layer[][] {
   const suffix = layers.filter(({ path }) => partition.suffix.includes(path));
   const first =
     stage.boundary && rankedCount(stage.select) === null ? suffix.findIndex(({ path }) => trained.includes(path)) : 0;
   const parts: Layer[][] = [[]];
   for (const layer of suffix.slice(Math.max(0, first))) {
     parts.at(-1)?.push(layer);
-    if (stage.checkpoints?.includes(layer.path)) parts.push([]);
+    if (stage.checkpoints?.includes(layer.path) && !(isMixed && stage.fitsFused)) parts.push([]);
   }
   return parts;
 }

@@ -10,7 +10,7 @@ import { recipeRules } from '@thaw/job/rules/recipe-rules.ts';
 import type { Rule, RuleContext, RuleText } from '@thaw/job/rules/rule.ts';
 import { stageRules } from '@thaw/job/rules/stage-rules.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
-import { withActivationCheckpoints } from './activation-checkpoints.ts';
+import { withActivationCheckpoints, withoutFusedCheckpoints } from './activation-checkpoints.ts';
 import { jobRepaysCompilation } from './compile-default.ts';
 import { jobCopyFormat, onCopies, withCopyStages } from './copy-stages.ts';
 import { withMergedShards } from './head-batches.ts';
@@ -77,6 +77,14 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
     why: 'Compiling takes two or three minutes.',
     apply: (job, facts) =>
       facts.spec.trainers.compile === undefined && jobRepaysCompilation({ ...facts, job }) ? compiled(job) : job,
+  },
+  {
+    name: 'fused-activations',
+    since: 7,
+    when: 'a compiled stage with `activation-checkpoints` fits a 16 GB GPU without them',
+    sets: 'no activation checkpoints with fused attention',
+    why: 'Recomputation would cost a sixth of the step.',
+    apply: (job, facts) => (job.trainers.compile ? withoutFusedCheckpoints({ ...facts, job }, facts.stages) : job),
   },
 ];
 

@@ -80,6 +80,22 @@ it('a large job overlaps its steps on more shards, and its head keeps its batch'
   assert.deepEqual(await batchesOf(1000), [8, 16, 2, undefined, 1e-3]);
 });
 
+it('a compiled stage has activation checkpoints only for the modes that need them', async () => {
+  const stageWith = async (microBatch: number, compile: boolean) => {
+    const set = [
+      'model.input.size=224',
+      `train.microBatch=${microBatch}`,
+      'trainers.gpus=1',
+      `trainers.compile=${compile}`,
+    ];
+    const { checkpoints, fitsFused } = (await prepare(1000, ...set)).job.stages[1] as ResolvedStage;
+    return [checkpoints !== undefined, fitsFused];
+  };
+  assert.deepEqual(await stageWith(96, true), [true, true]);
+  assert.deepEqual(await stageWith(96, false), [true, undefined]);
+  assert.deepEqual(await stageWith(2, true), [false, undefined]);
+});
+
 it("the job file's epochs and learning rate leave the head stage as it is", async () => {
   const [usual, own] = [
     await prepare(1000),

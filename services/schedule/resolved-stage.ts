@@ -63,6 +63,8 @@ export interface ResolvedStage {
   readonly boundary?: StageBoundary;
   /** The layers whose outputs a GPU keeps as activation checkpoints. It recomputes the layers before the last of them. */
   readonly checkpoints?: readonly string[];
+  /** Set if the step ignores `checkpoints` when it is compiled with fused attention. */
+  readonly fitsFused?: true;
 }
 
 /** The maximum number of samples that a stage reads from each split. */

@@ -37,6 +37,7 @@ export interface ProgramOptions extends StageProgramOptions, ProgramParts {
   /** Set if the model's tensors stay on a device. */
   readonly residency?: Residency | null;
   readonly isCompiled?: boolean;
+  readonly fusesAttention?: boolean;
 }
 
 export interface Program {

@@ -69,10 +69,11 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
   const load = isTensorflow ? loadIntoTensorflow : uploadCopy;
   const residency = isTensorflow ? residencyOf(tensorflowBackend()) : null;
   const isCompiled = engineClass.compileMode !== undefined;
+  const fusesAttention = engineClass.compileMode === 'fusedAttention';
   return {
     engineClass,
     loadModel(graph, weights, toInput) {
-      return loadModel(graph, weights, { toInput, compile, upload, load, residency, isCompiled });
+      return loadModel(graph, weights, { toInput, compile, upload, load, residency, isCompiled, fusesAttention });
     },
     memory() {
       const { numTensors, numBytes } = tf.memory();
@@ -101,6 +102,7 @@ interface ModelOptions {
   readonly load: Upload;
   readonly residency: Residency | null;
   readonly isCompiled: boolean;
+  readonly fusesAttention: boolean;
 }
 
 /** Uploads a copy: a backend may keep the array that it is given, and read it later. */

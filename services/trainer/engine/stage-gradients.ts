@@ -184,7 +184,7 @@ function compileGradients(
       );
     };
     const grads =
-      trace && options.checkpoints
+      trace && options.checkpoints && !(options.fitsFused && options.fusesAttention)
         ? checkpointedGradients({
             operations: suffix,
             checkpoints: options.checkpoints,
