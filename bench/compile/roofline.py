@@ -68,6 +68,6 @@ for module in encoder.modules():
     if isinstance(module, torch.nn.Linear | torch.nn.Conv3d):
         module.bfloat16()
 frozen = measure(encoder)
-targets = r"layer\.(1[2-9]|2[0-3])\.(attention\.(query|key|value|proj)|mlp\.fc[12])"
+targets = r"embeddings\.patch_embeddings\.proj|layer\.\d+\.(attention\.(query|key|value|proj)|mlp\.fc[12])"
 peft.get_peft_model(encoder, peft.LoraConfig(r=16, target_modules=targets))
 print(json.dumps({"frozen": frozen, "step": measure(encoder)}))

@@ -2,6 +2,7 @@
 
 import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { SizedJob } from './gpu-memory.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
 import type { PreparedStage } from './prepared-job.ts';
@@ -42,12 +43,11 @@ export function withActivationCheckpoints(sized: SizedJob, stages: readonly Prep
 const fusedBytesMax = 12e9;
 
 /** The checkpoints are those that the uncompiled step needs, to which a job may fall back. Fused attention needs far less. */
-export function withoutFusedCheckpoints(sized: SizedJob, stages: readonly PreparedStage[]): ResolvedJob {
+export function withoutFusedCheckpoints(sized: SizedJob, stages: readonly PreparedStage[]): ResolvedStage[] {
   const { job } = sized;
   const alone = { ...sized, job: { ...job, trainers: { ...job.trainers, min: 1 } } };
-  const fitted = stages.map((planned) => {
+  return stages.map((planned) => {
     const stage = { ...planned.stage, fitsFused: true } as const;
     return stage.checkpoints && gpuMemoryBytes(alone, { ...planned, stage }) <= fusedBytesMax ? stage : planned.stage;
   });
-  return { ...job, stages: fitted };
 }

@@ -84,7 +84,10 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
     when: 'a compiled stage with `activation-checkpoints` fits a 16 GB GPU without them',
     sets: 'no activation checkpoints with fused attention',
     why: 'Recomputation would cost a sixth of the step.',
-    apply: (job, facts) => (job.trainers.compile ? withoutFusedCheckpoints({ ...facts, job }, facts.stages) : job),
+    apply: (job, facts) =>
+      (facts.spec.trainers.compile ?? job.trainers.compile) && job.stages.some(({ checkpoints }) => checkpoints)
+        ? { ...job, stages: withoutFusedCheckpoints({ ...facts, job: compiled(job) }, facts.stages) }
+        : job,
   },
 ];
 
