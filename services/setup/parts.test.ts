@@ -67,10 +67,12 @@ test('TensorFlow counts as installed only when both libraries have their expecte
   await writeFiles(engine, { 'tensorflow/torn.so': '' });
   assert.equal(fetchedLibrary(env), null);
   assert.deepEqual(await fetch('tensorflow'), ['TensorFlow (270 MB)']);
-  assert.deepEqual((await readdir(engine, { recursive: true })).sort(), [
-    'tensorflow',
-    ...sizes.map(([name]) => `tensorflow/${name}`),
-  ]);
+  const files = (await readdir(engine, { recursive: true })).sort();
+  assert.ok(files.includes('licenses/tensorflow-cpu/tensorflow/THIRD_PARTY_NOTICES.txt'));
+  assert.deepEqual(
+    files.filter((file) => !file.startsWith('licenses')),
+    ['tensorflow', ...sizes.map(([name]) => `tensorflow/${name}`)],
+  );
   assert.equal(fetchedLibrary(env), path.join(engine, 'tensorflow', 'libtensorflow_cc.so.2'));
   for (const [name, bytes] of sizes) {
     assert.equal(isEngineInstalled(env), false);

@@ -18,7 +18,7 @@ function aTrainer(hasAccuracy = true) {
       link,
       directive: { stage, epoch: 2 },
       generation: { number: generation, shardOwners: [0, 1] },
-      runtime: { layout: { length: 10 }, bits: 32, hasAccuracy },
+      runtime: { stage: {}, layout: { length: 10 }, bits: 32, hasAccuracy },
       shards: [0],
       log: { debug: () => {} },
       now: () => clock.milliseconds,
