@@ -91,8 +91,9 @@ it('a compiled stage has activation checkpoints only for the modes that need the
     const { checkpoints, fitsFused } = (await prepare(1000, ...set)).job.stages[1] as ResolvedStage;
     return [checkpoints !== undefined, fitsFused];
   };
-  assert.deepEqual(await stageWith(96, true), [true, true]);
-  assert.deepEqual(await stageWith(96, false), [true, undefined]);
+  assert.deepEqual(await stageWith(24, true), [true, true]);
+  assert.deepEqual(await stageWith(96, true), [true, undefined]);
+  assert.deepEqual(await stageWith(24, false), [true, undefined]);
   assert.deepEqual(await stageWith(2, true), [false, undefined]);
 });
 
