@@ -98,7 +98,7 @@ test('a joining trainer neither waits for the shared store nor computes ahead', 
   const apart = { check: 'job', diskBytes: 0, sharedRoot: await temporaryFolder(context) };
   await aTrainer(apart).atEarly.fill(...range(8));
   const { atEarly, store, loaded } = aTrainer(apart);
-  const { mock } = context.mock.method(store, 'read', never);
+  const { mock } = context.mock.method(store, 'copySome', never);
   await atEarly.source.fill(refs(...range(16)), 'joining');
   assert.deepEqual([loaded, mock.callCount()], [[], 1]);
 });

@@ -94,6 +94,7 @@ function addClipped(
   const norm = Math.sqrt(squares.reduce((total, one) => total + one, 0));
   if (!Number.isFinite(norm)) return [...squares.keys()].filter((tensor) => !Number.isFinite(squares[tensor]));
   const factor = (unit * normMax) / Math.max(norm, normMax);
-  for (let i = 0; i < sum.length; i++) (sum[i] as number) += Math.round((gradient[i] as number) * factor);
+  // Math.round() branches on each value, which takes several times as long.
+  for (let i = 0; i < sum.length; i++) (sum[i] as number) += Math.floor((gradient[i] as number) * factor + 0.5);
   return [];
 }
