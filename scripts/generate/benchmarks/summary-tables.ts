@@ -144,11 +144,11 @@ const allreduce: Summary = {
     'compiled-hosts': (results: readonly CompiledHostsResult[]) =>
       results
         .filter(({ hosts }) => hosts > 1)
-        .map(({ hosts, slowdown, stepSeconds, cpuSeconds }) => {
+        .map(({ hosts, slowdown, stepSeconds, exchangeSeconds }) => {
           const alone = found(results, (other) => other.hosts === 1 && other.slowdown === slowdown);
           return [
             `Compiled LoRA step on ${hosts} **simulated** GPUs, ${slowdown > 1 ? `slowed ${slowdown}×` : 'at full speed'}`,
-            `${grouped(1000 * stepSeconds)} ms, with ${grouped(1000 * cpuSeconds)} ms of CPU time per host`,
+            `${grouped(1000 * stepSeconds)} ms, with ${grouped(1000 * exchangeSeconds)} ms of exchange`,
             `${grouped(1000 * alone.stepSeconds)} ms (one GPU)`,
           ];
         }),
