@@ -40,7 +40,7 @@ export const videoLoraCases: Readonly<Record<string, readonly [title: string, ..
   ),
   'deep-head': ['24 blocks, head only', ...deep, headOnly],
   deep: ['24 blocks, 2 epochs', ...deep, 'epochs=2'],
-  'deep-bfloat16': ['the same compiled in bfloat16', ...deep, 'epochs=2', bfloat16],
+  'deep-bfloat16': ['24 blocks, 2 epochs, compiled in bfloat16', ...deep, 'epochs=2', bfloat16],
 };
 
 export async function benchVideoLora(options: BenchmarkOptions, print: Print): Promise<VideoLoraResult[]> {

@@ -37,7 +37,7 @@ function costRows(plans: readonly VideoPlanResult[], roofline: readonly Roofline
       versionsOf(plan),
     ],
     [
-      'Of these, LoRA kernels on a **simulated** A100',
+      'LoRA kernels of that job on a **simulated** A100',
       ...sides.map(({ step }) => hours((trainedClips * step.milliseconds) / 1000)),
       versionsOf(plan, ...sides),
     ],
