@@ -49,10 +49,13 @@ async function withoutWideSimd(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEn
   };
 }
 
+/** Clips are compared frame by frame, because runs differ in which of them share a block. */
+const frameBytes = 24 * 24 * 3;
+
 /** The distinct tensors that a run uploads, and its final weights. */
 async function hostResults(context: TestContext, { cwd }: GpuJob, name: 'native' | 'older') {
   const [uploads, out] = [path.join(cwd, `${name}.uploads`), path.join(cwd, name)];
-  const gpu = await nullGpu(cwd, { NULL_GPU_UPLOAD_LOG: uploads });
+  const gpu = await nullGpu(cwd, { NULL_GPU_UPLOAD_LOG: uploads, NULL_GPU_UPLOAD_UNIT: String(frameBytes) });
   const env = name === 'older' ? await withoutWideSimd(gpu.env) : gpu.env;
   const { status, said } = await runThaw(['run', 'job.yaml', '--out', out], { cwd, env });
   assert.equal(status, 0, said);
