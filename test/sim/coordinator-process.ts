@@ -123,6 +123,8 @@ export class CoordinatorProcess {
     }
     const found = this.#housekeeping.takeUp(stored);
     this.start({ kind: 'restored', plan: scenario.plan, runToken, isSameProcess: false, ...found });
+    // A resumed run may repeat the extraction pass, for which it starts more trainers than the stopped one had left.
+    this.#world.time.after(10_000, () => this.#world.launcher.fill(0));
   }
 
   #takeOver(stored: JobState): void {

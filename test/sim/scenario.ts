@@ -183,7 +183,9 @@ function withOverlap(drawn: Scenario): Scenario {
     (stage, index): StagePlan =>
       chance.happens(0.4) && drawn.localSteps[index] === 1 ? { ...stage, overlapsSteps: true } : stage,
   );
-  return { ...drawn, plan: { ...drawn.plan, stages } };
+  // The state's layout also names the forecasts.
+  const added = stages.some(({ overlapsSteps }) => overlapsSteps) ? 160 : 0;
+  return { ...drawn, plan: { ...drawn.plan, stages, transferPartBytes: drawn.plan.transferPartBytes + added } };
 }
 
 /** Gives the first stage and a fallback stage their own shards, which may be fewer than the trainers. */
