@@ -2,7 +2,7 @@
 // kernel launches and holds a gradient until the step ends, so the fewest shards whose micro-batch fits are best. Pure.
 
 import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
-import { type ResolvedStage, stageShards } from '@thaw/schedule/resolved-stage.ts';
+import { batchSizeOf, type ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf, localStepsShardsMax } from '@thaw/schedule/rounds.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
 import { oversizedTensor } from './gpu-tensors.ts';
@@ -119,10 +119,6 @@ export function withShards(prepared: PreparedJob, shards: number): PreparedJob {
 }
 
 type Batched = Pick<ResolvedStage, 'microBatch' | 'shards'>;
-
-function batchSizeOf({ data }: PreparedJob['job'], part: Batched): number {
-  return part.microBatch * stageShards(data, part);
-}
 
 function layoutOf(prepared: PreparedJob): BatchLayout {
   const { data, train, stages } = prepared.job;

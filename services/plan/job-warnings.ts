@@ -7,7 +7,7 @@ import { modelOutput } from '@thaw/graph/model-output.ts';
 import { selectionProblem } from '@thaw/graph/stages/select.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
-import { type ResolvedStage, stageShards } from '@thaw/schedule/resolved-stage.ts';
+import { batchSizeOf } from '@thaw/schedule/resolved-stage.ts';
 import { flipAxes } from '@thaw/tasks/modalities/images/augmentation/flips.ts';
 import { mixWarnings } from './mixing.ts';
 
@@ -61,12 +61,12 @@ function engineWarnings(parsed: ParsedJob, { trainers }: ResolvedJob): string[] 
 const microBatchMin = 2;
 
 /** Warns about stages whose global batch covers the whole training set. */
-function stepWarnings({ stages, data }: ResolvedJob, trainSamples: number): string[] {
-  const batchSizeOf = (stage: ResolvedStage): number => stage.microBatch * stageShards(data, stage);
-  const oversizedStages = stages.filter((stage) => batchSizeOf(stage) >= trainSamples);
+function stepWarnings(job: ResolvedJob, trainSamples: number): string[] {
+  const { stages, data } = job;
+  const oversizedStages = stages.filter((stage) => batchSizeOf(job, stage) >= trainSamples);
   if (oversizedStages.length === 0) return [];
   const names = oversizedStages.map(({ name }) => `"${name}"`).join(', ');
-  const globalBatchSize = Math.max(...oversizedStages.map(batchSizeOf));
+  const globalBatchSize = Math.max(...oversizedStages.map((stage) => batchSizeOf(job, stage)));
   const lowerable = [
     ...(oversizedStages.some(({ microBatch }) => microBatch > microBatchMin) ? ['train.microBatch'] : []),
     ...(data.shards > 1 ? ['data.shards'] : []),

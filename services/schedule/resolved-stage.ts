@@ -136,3 +136,11 @@ export function stageSamples<Counts extends SampleLimit>(
   ];
   return { ...counts, train, validation };
 }
+
+/** The global batch size of a stage. */
+export function batchSizeOf(
+  job: { readonly data: { readonly shards: number } },
+  stage: Pick<ResolvedStage, 'microBatch' | 'shards'>,
+): number {
+  return stage.microBatch * stageShards(job.data, stage);
+}
