@@ -27,7 +27,7 @@ export interface ExchangeSize {
 export interface StepTime {
   /** Includes the exchange. */
   readonly stepSeconds: number;
-  /** The all-reduce of a round, spread over its steps. Of an overlapped one, only the wait for it. */
+  /** The all-reduce of a round, spread over its steps. With overlapped steps, only the time spent waiting for it. */
   readonly exchangeSeconds: number;
 }
 
@@ -141,7 +141,7 @@ export const defaultTopology: Topology = {
   hasTls: true,
 };
 
-/** What is assumed of unmeasured links, because the coordinator notices a slow exchange, but not a fast one that it never tries. */
+/** Unmeasured links count as fast, because the coordinator can detect a slow exchange only after it has tried one. */
 export const fastTopology: Topology = { ...defaultTopology, linkBitsPerSecond: 25e9 };
 
 /** Seconds for one all-reduce: a reduction within each node, then one between the nodes. */

@@ -30,7 +30,7 @@ export const videoShards: Rule<
       : batch,
 };
 
-/** The delay of a gradient limits the rate, and the more so the less noise the gradient has. */
+/** Delayed gradients limit the stable learning rate. The limit falls as a larger batch reduces their noise. */
 export function overlappedRateFactor(batchSize: number): number {
   return Math.min(1, Math.sqrt(fullRateBatchMax / batchSize));
 }
