@@ -1,6 +1,11 @@
 // Every metric that a trainer serves.
 
-import { callbackCounters, callbackGauges, labeledCallbackCounter } from '@thaw/common/metrics/callback-metrics.ts';
+import {
+  asyncCallbackGauges,
+  callbackCounters,
+  callbackGauges,
+  labeledCallbackCounter,
+} from '@thaw/common/metrics/callback-metrics.ts';
 import type { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import { resources } from '@thaw/results/outlook.ts';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
@@ -36,7 +41,7 @@ export function trainerMetrics(
 ): TrainerMetrics {
   boardMetrics(registry, board);
   let gpu: GpuMonitor | null = null;
-  gpuMetrics(registry, () => gpu);
+  gpuMetrics(registry, async () => gpu?.() ?? null);
   const registers = [registry];
   const steps = stepMetrics(registers);
   const features = featureMetrics(registers);
@@ -282,22 +287,22 @@ function engineMetrics(registers: Registry[]) {
 }
 
 /** Gauges that query the GPU when metrics are scraped. They are absent if there is no value. */
-function gpuMetrics(registry: Registry, gpu: () => GpuMonitor | null): void {
-  const gauge = callbackGauges(registry);
+function gpuMetrics(registry: Registry, gpu: GpuMonitor): void {
+  const gauge = asyncCallbackGauges(registry);
   gauge(
     'thaw_trainer_gpu_memory_used_bytes',
     "Memory in use on this trainer's GPU, by all processes and the driver.",
-    () => gpu()?.memory()?.usedBytes ?? null,
+    async () => (await gpu())?.memory?.usedBytes ?? null,
   );
   gauge(
     'thaw_trainer_gpu_memory_total_bytes',
     "Total memory of this trainer's GPU.",
-    () => gpu()?.memory()?.totalBytes ?? null,
+    async () => (await gpu())?.memory?.totalBytes ?? null,
   );
   gauge(
     'thaw_trainer_gpu_utilization_ratio',
     "Fraction of NVML's last sample period in which a kernel ran on this trainer's GPU, 0..1; absent under MIG.",
-    () => gpu()?.utilization() ?? null,
+    async () => (await gpu())?.utilization ?? null,
   );
 }
 

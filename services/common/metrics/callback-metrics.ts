@@ -19,6 +19,21 @@ export function callbackGauges(registry: Registry): RegisterMetric {
     });
 }
 
+/** Gauges whose callbacks take time. Those of one scrape run concurrently. */
+export function asyncCallbackGauges(registry: Registry) {
+  return (name: string, help: string, read: () => Promise<number | null>): void =>
+    void new Gauge({
+      name,
+      help,
+      registers: [registry],
+      async collect() {
+        const value = await read();
+        if (value === null) this.remove();
+        else this.set(value);
+      },
+    });
+}
+
 export interface LabeledMetric<Label extends string> {
   readonly name: string;
   readonly help: string;
