@@ -4,5 +4,5 @@ export class BadSample extends Error {}
 /** Thrown if a time range of a video has too few frames. Another range or stream of the file may have enough. */
 export class TooFewFrames extends BadSample {}
 
-/** The decoder exceeded a time limit, which another machine may not. */
-export class DecoderTimeout extends BadSample {}
+/** The decoder exceeded a time limit or the available memory, which may not happen on another machine. */
+export class DecoderLimitExceeded extends BadSample {}

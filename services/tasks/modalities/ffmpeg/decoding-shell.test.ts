@@ -52,7 +52,7 @@ for (const [what, words, status] of [
 }
 
 for (const [what, status, expected, isOfFile] of [
-  ['a decoder killed by SIGKILL is reported as out of memory', 137, /SIGKILL.*memory/, false],
+  ['a decoder that is killed twice makes its video a bad sample', 137, /killed twice.*memory/, true],
   ['a decoder that cannot start is not a bad sample', 126, /^ffmpeg .*status 126: /, false],
   ['a decoder that crashes makes its video a bad sample', 139, /crashed$/, true],
   ['a decoder that aborts is reported as crashed', 134, /crashed$/, true],
@@ -83,7 +83,7 @@ test('an ffmpeg failure caused by the machine, such as a full disk, raises an er
   await assert.rejects(failing('Resource temporarily unavailable'), {
     message: /status 1: Resource temporarily unavailable$/,
   });
-  await assert.rejects(shell.run(['-c', 'exit 137']), { code: 'OutOfMemory' });
+  await assert.rejects(shell.run(['-c', 'exit 137']), /killed twice/);
   assert.deepEqual(await failing('odd'), { output: Buffer.alloc(0), succeeded: false, stderr: '[error] odd\n' });
 });
 

@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { FileRange } from '@thaw/common/data/sample-file.ts';
-import { BadSample, DecoderTimeout } from '@thaw/common/errors/bad-sample.ts';
+import { BadSample, DecoderLimitExceeded } from '@thaw/common/errors/bad-sample.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Content } from '../modality.ts';
@@ -64,6 +64,9 @@ while read -r _; do
   (ulimit -S -t "$3"; ulimit -v "$4" 2>/dev/null; . ./run) >output 2>said </dev/null
   echo $?
 done`;
+
+/** The share of the memory limit that suffices for an ordinary video: 512 MiB by default, or forty 4K frames. */
+const ordinaryMemoryShare = 1 / 6;
 
 /** Exit statuses of ffmpeg, and those that the shell reports for a program killed by a signal. */
 const statuses = { interrupted: 255, notRun: 126, notFound: 127, abort: 134, killed: 137, segmentation: 139 } as const;
@@ -150,10 +153,12 @@ export class DecodingShell {
     const files = this.#videos.map((video) => (typeof video === 'string' ? video : video.file));
     const redirections = files.map((file, i) => `${firstVideoFd + i}<${quoted(file)}`);
     const words = options.flatMap((option) => expandInput(option, this.#videos));
-    const status = await this.#execute(
-      `exec ${redirections.join(' ')}\nexec "$1" ${words.map(quoted).join(' ')}`,
-      seconds,
-    );
+    const script = `exec ${redirections.join(' ')}\nexec "$1" ${words.map(quoted).join(' ')}`;
+    let status = await this.#execute(script, seconds);
+    if (status === statuses.killed) {
+      await this.#requireFreeMemory();
+      status = await this.#execute(script, seconds);
+    }
     const stderr = (await this.#read('said')).toString('utf8', 0, stderrBytes);
     if (status !== 0) this.#requireStorage(status, stderr);
     const output = await this.#read('output');
@@ -186,7 +191,7 @@ export class DecodingShell {
         else this.#pipes[0].write('\n');
       });
       if (status !== null) return status;
-      throw hasTimedOut ? new DecoderTimeout(`the decoder timed out after ${seconds} s`) : shellExited();
+      throw hasTimedOut ? new DecoderLimitExceeded(`the decoder timed out after ${seconds} s`) : shellExited();
     } finally {
       clearTimeout(timer);
       this.#hold(false);
@@ -202,6 +207,17 @@ export class DecodingShell {
     if ((await this.#execute(`exec dd if=/dev/null bs=${bytes} count=1`, this.#limits.seconds)) !== 1) return;
     const found = `ffmpeg ran out of memory, and this machine cannot allocate ${Math.round(bytes / 2 ** 20)} MiB for it`;
     throw new ThawError('OutOfMemory', `${found}; check ulimit -v and vm.overcommit_memory`);
+  }
+
+  /**
+   * The kernel kills a decoder if memory runs out. That is the video's fault only if it recurs although an ordinary decoder
+   * would fit: blaming the machine for one huge video would remove every trainer that takes it over.
+   */
+  async #requireFreeMemory(): Promise<void> {
+    const bytes = Math.floor(this.#limits.memoryBytes * ordinaryMemoryShare);
+    if ((await this.#execute(`exec dd if=/dev/zero of=/dev/null bs=${bytes} count=1`, this.#limits.seconds)) === 0)
+      return;
+    throw new ThawError('OutOfMemory', 'ffmpeg was killed by SIGKILL, most likely because it ran out of memory');
   }
 
   /** Kills the shell and its children, and deletes its folder in the background. */
@@ -240,7 +256,9 @@ export class DecodingShell {
   #requireDecoder(status: number, stderr: string): void {
     if (status === 0) return;
     if (status === statuses.killed) {
-      throw new ThawError('OutOfMemory', 'ffmpeg was killed by SIGKILL, most likely because it ran out of memory');
+      throw new DecoderLimitExceeded(
+        'the decoder was killed twice, most likely because the video needs too much memory',
+      );
     }
     // Once a video's frames have used up the memory limit, ffmpeg cannot start threads either.
     const isMachineBusy = lacksThreads.test(stderr) && !/get_buffer\(\) failed|no frame!/.test(stderr);
@@ -248,7 +266,7 @@ export class DecodingShell {
       throw new Error(`ffmpeg exited with status ${status}: ${firstErrorOf(stderr) || stderr.trim()}`);
     }
     if (status === statuses.interrupted) {
-      throw new DecoderTimeout(`decoding takes more than ${this.#limits.cpuSeconds} s of CPU time`);
+      throw new DecoderLimitExceeded(`decoding takes more than ${this.#limits.cpuSeconds} s of CPU time`);
     }
     if (isCrash(status)) throw new BadSample('the decoder crashed');
   }

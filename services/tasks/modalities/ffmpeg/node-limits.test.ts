@@ -7,9 +7,13 @@ import { temporaryFolder } from '../../../../test/support/fixtures/temporary-fol
 import { DecodingShell } from './decoding-shell.ts';
 import { decodingLimits } from './decoding-shells.ts';
 
-async function failWith(context: TestContext, error: string, memoryBytes = 2 ** 28) {
+function failWith(context: TestContext, error: string, memoryBytes?: number) {
+  return runDecoder(context, `echo '[error] ${error}' >&2; exit 1`, memoryBytes);
+}
+
+async function runDecoder(context: TestContext, script: string, memoryBytes = 2 ** 28) {
   const decoder = path.join(await temporaryFolder(context), 'ffmpeg');
-  await writeFile(decoder, `#!/bin/sh\necho '[error] ${error}' >&2; exit 1\n`, { mode: 0o755 });
+  await writeFile(decoder, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const shell = await DecodingShell.start(decoder, { ...decodingLimits, memoryBytes });
   return shell.run([]).finally(() => shell.end());
 }
@@ -22,4 +26,11 @@ for (const error of ['pthread_create() failed: Cannot allocate memory', 'Too man
 test("a failed allocation is the video's fault only if the machine grants the decoder's memory limit", async (context) => {
   assert.equal((await failWith(context, 'Cannot allocate memory')).succeeded, false);
   await assert.rejects(failWith(context, 'Cannot allocate memory', 2 ** 52), { code: 'OutOfMemory' });
+});
+
+test("a killed decoder is the video's fault only if that recurs while an ordinary decoder would fit", async (context) => {
+  const killed = 'kill -s KILL $$';
+  assert.equal((await runDecoder(context, `[ -e tried ] || { touch tried; ${killed}; }`)).succeeded, true);
+  await assert.rejects(runDecoder(context, killed), BadSample);
+  await assert.rejects(runDecoder(context, killed, 2 ** 52), { code: 'OutOfMemory' });
 });

@@ -1,6 +1,6 @@
 // Makes compact copies of clips, and reads augmented views from them (ADR 45).
 
-import { BadSample, DecoderTimeout } from '@thaw/common/errors/bad-sample.ts';
+import { BadSample, DecoderLimitExceeded } from '@thaw/common/errors/bad-sample.ts';
 import type { Sample, SampleCopies } from '../../modality.ts';
 import { augmentedClip, type ClipAugmentation, sampleClipCrop } from '../augment-clip.ts';
 import { clipDecoding } from '../clip-decoding.ts';
@@ -49,7 +49,9 @@ async function makeCopy({ bytes, timeRange }: Sample, format: CopyFormat): Promi
   };
   /** Damage outside the middle view does not make a sample bad. A slow machine must not change the copy, though. */
   const orMiddle = (thrown: unknown) =>
-    thrown instanceof BadSample && !(thrown instanceof DecoderTimeout) ? decode(timeRange) : Promise.reject(thrown);
+    thrown instanceof BadSample && !(thrown instanceof DecoderLimitExceeded)
+      ? decode(timeRange)
+      : Promise.reject(thrown);
 
   const decoding = typeof end === 'number' ? decodeShifted(end).catch(orMiddle) : decode(timeRange);
   const { pixels, stored, grid, stream, transfer } = await decoding;
