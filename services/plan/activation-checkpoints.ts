@@ -18,8 +18,7 @@ const partCounts = [1, 2, 3, 4, 6, 8];
  */
 export function withActivationCheckpoints(sized: SizedJob, stages: readonly PreparedStage[]): ResolvedJob {
   const { job, graph } = sized;
-  // A single trainer holds the most gradients.
-  const alone = { ...sized, job: { ...job, trainers: { ...job.trainers, min: 1 } } };
+  const alone = onOneTrainer(sized);
   // A batch normalization is folded into the layer before it, whose output then does not exist.
   const folded = new Set(graph.layers.flatMap(({ kind, inputs }) => (kind === 'BatchNormalization' ? inputs : [])));
   const cutPoints = new Set(cutPointsOf(graph).filter((path) => path.startsWith('backbone/') && !folded.has(path)));
@@ -44,10 +43,14 @@ const fusedBytesMax = 12e9;
 
 /** The checkpoints are those that the uncompiled step needs, to which a job may fall back. Fused attention needs far less. */
 export function withoutFusedCheckpoints(sized: SizedJob, stages: readonly PreparedStage[]): ResolvedStage[] {
-  const { job } = sized;
-  const alone = { ...sized, job: { ...job, trainers: { ...job.trainers, min: 1 } } };
+  const alone = onOneTrainer(sized);
   return stages.map((planned) => {
     const stage = { ...planned.stage, fitsFused: true } as const;
     return stage.checkpoints && gpuMemoryBytes(alone, { ...planned, stage }) <= fusedBytesMax ? stage : planned.stage;
   });
+}
+
+/** A single trainer holds the most gradients. */
+function onOneTrainer(sized: SizedJob): SizedJob {
+  return { ...sized, job: { ...sized.job, trainers: { ...sized.job.trainers, min: 1 } } };
 }

@@ -55,7 +55,7 @@ import { prepareStages } from './prepare-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { preprocessingWarnings } from './preprocessing-pods.ts';
 import { openPreviousTask, type PreviousTask, withPreviousTask } from './previous-task.ts';
-import { scheduleWarnings } from './schedule-warnings.ts';
+import { precisionWarnings, scheduleWarnings } from './schedule-warnings.ts';
 import { type StoredDataset, storedChunks } from './stored-dataset.ts';
 
 export interface PrepareOptions {
@@ -248,6 +248,7 @@ async function assemble(
     ...(await samplingWarnings(job, source, sampling)),
     ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train, classes: manifest.classes }),
     ...scheduleWarnings(parsed, model, stages),
+    ...precisionWarnings(parsed, stages),
     ...learningRateWarnings(parsed.job.spec, graph, stages),
     ...localRateWarnings(parsed.job.spec, job),
     ...preprocessingWarnings({ job, defaults, preprocessing }),

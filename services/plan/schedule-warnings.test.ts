@@ -33,3 +33,14 @@ for (const [stages, expected, model = {}] of [
     assert.match(plan.warnings?.filter((warning) => /^(no )?stage /.test(warning)).join('\n') ?? '', expected);
   });
 }
+
+it('int16 gradients are reported as ignored only in stages with local steps', async () => {
+  const warningsWith = async (localSteps: number) => {
+    const jobText = aTinyJob({
+      spec: { data: { shards: 2 }, train: { microBatch: 2, gradientPrecision: 'int16', localSteps } },
+    });
+    const { plan } = await prepareJob({ jobText, fileName: 'job.yaml', baseDir, cacheDirectory: baseDir });
+    return plan.warnings?.filter((warning) => warning.startsWith('gradientPrecision')).length ?? 0;
+  };
+  assert.deepEqual([await warningsWith(1), await warningsWith(2)], [0, 1]);
+});

@@ -22,6 +22,18 @@ export function scheduleWarnings(parsed: ParsedJob, model: TrainableModel, stage
   return [...headWarnings(model, stages), ...adapterWarnings(model, stages), ...ofStages];
 }
 
+/** Local steps and overlapped steps have their own encodings, also in a preset. */
+export function precisionWarnings({ job }: ParsedJob, stages: readonly PreparedStage[]): string[] {
+  if (job.spec.train.gradientPrecision !== 'int16') return [];
+  const names = stages.flatMap(({ stage, plan }) =>
+    plan.overlapsSteps || (plan.localSteps ?? 1) > 1 ? [`"${stage.name}"`] : [],
+  );
+  if (names.length === 0) return [];
+  return [
+    `gradientPrecision: int16 has no effect on the local or overlapped steps of ${listText(names, namesMax)}; remove it, or set train.localSteps to 1`,
+  ];
+}
+
 function headWarnings({ graph, source }: TrainableModel, stages: readonly PreparedStage[]): string[] {
   if (selectionProblem(graph, ['head/**']) !== null) return [];
   const adapters = new Set(graph.adapters?.flatMap(adapterLayers));

@@ -162,7 +162,7 @@ export const trainSchema = z
       .default('int32')
       .describe(
         'Fixed-point precision of the gradient all-reduce. int16 halves the network traffic. It rounds without ' +
-          'bias, to about 0.1% of the largest gradient with 8 shards and 1% with 64.',
+          'bias, to about 0.1% of the largest gradient with 8 shards and 1% with 64. Local and overlapped steps ignore it.',
       ),
     l2: notNegative('L2 regularization of kernels: the λ in λ/2·‖w‖², equivalent to l2(λ/2) in Keras.').default(0),
     onNonFinite: z
