@@ -86,6 +86,7 @@ function uncorrectable({ defaults, model, data, train, output }: JobSpec): objec
     optimizer: optimizerSchema.parse({ [kind]: { ...optimizer?.[kind], learningRate: 1 } }),
     preset: schedule?.preset,
     headSamples: schedule?.headSamples,
+    validationInterval: schedule?.validationInterval,
     stages: schedule?.stages?.map((stage) => ({
       ...stage,
       learningRate: null,

@@ -16,6 +16,7 @@ import { foldOf } from './fold.ts';
 import { headSamplesProblems } from './rules/bounded-head.ts';
 import { loraPresetProblems } from './rules/lora-preset.ts';
 import { blockPresets } from './rules/presets.ts';
+import { validationIntervalProblems } from './rules/subset-validation.ts';
 import { baseShards } from './schema/data.ts';
 import type { JobFile } from './schema/job.ts';
 import { taskProblems } from './task-checks.ts';
@@ -32,6 +33,7 @@ export function crossProblems({ spec }: JobFile): Problem[] {
     ...scheduleProblems(spec),
     ...loraPresetProblems(spec),
     ...headSamplesProblems(spec),
+    ...validationIntervalProblems(spec),
     ...localStepsProblems(spec),
     ...builtinProblems(spec),
     ...peftProblems(spec),

@@ -248,6 +248,7 @@ const flips: Readonly<Record<string, Flip>> = {
   'spec.train.schedule.preset': flip('result', 'full', preset),
   'spec.train.schedule.epochs': flip('result', 2, preset),
   'spec.train.schedule.headSamples': flip('result', 30, videoLora),
+  'spec.train.schedule.validationInterval': flip('result', 6, videoLora),
   'spec.train.schedule.stages[].name': flip('result', 'renamed'),
   'spec.train.schedule.stages[].trainable': flip('result', ['head/**', 'last(2)']),
   'spec.train.schedule.stages[].epochs': flip('result', 4, stages),

@@ -46,6 +46,7 @@ const sharedFields: Readonly<Record<string, string>> = {
   clipNorm: 'train.gradientClip',
   views: 'data.views',
   sampleLimit: 'train.schedule.headSamples',
+  subsetValidation: 'train.schedule.validationInterval',
 };
 
 /** `given` is the job file, without the schema's defaults. */

@@ -85,5 +85,5 @@ function check(call: string, status: unknown): void {
 
 function loadForThreadPool(file: string): Functions {
   const library = (createRequire(import.meta.url)('koffi') as typeof import('koffi')).load(file);
-  return (declaration) => promisify(library.func(declaration).async);
+  return (declaration) => promisify(library.func(declaration).async) as ReturnType<Functions>;
 }

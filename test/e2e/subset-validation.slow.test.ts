@@ -1,4 +1,4 @@
-// Validation within epochs on real trainers. A preloaded script scales the rule's sizes down to a tiny dataset.
+// Validation within epochs on real trainers.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -10,16 +10,9 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { eventsOf, thawOutput } from '../support/thaw-process.ts';
 
 const cwd = await temporaryFolder({ after });
-const preload = String.raw`const vm = require('node:vm');
-vm.Script = class extends vm.Script {
-  constructor(source, options) {
-    const scaled = source.replace(/\b(subsetSamples|intervalSamplesMin) = \d\w*/g, '$1 = 6');
-    super(scaled, scaled === source ? options : { ...options, cachedData: undefined });
-  }
-};`;
 
-async function run(out: string, trainers: number, env: NodeJS.ProcessEnv = {}) {
-  await thawOutput(['run', 'job.yaml', '--trainers', String(trainers), '--out', out], { cwd, env });
+async function run(out: string, trainers: number, fields: readonly string[] = []) {
+  await thawOutput(['run', 'job.yaml', '--trainers', String(trainers), '--out', out, ...fields], { cwd });
   const events = eventsOf(await readFile(path.join(cwd, out, 'events.jsonl'), 'utf8'));
   const { stages } = await reportIn(path.join(cwd, out));
   return {
@@ -41,14 +34,13 @@ it('validations within epochs change no weights, and are equal on one and two tr
     data: { source: 'file:flashes.csv', shards: 2 },
     train: { microBatch: 2, localSteps: 3, schedule: { preset: 'lp-lora', epochs: 2 } },
   };
-  const files = { 'job.yaml': JSON.stringify(job), 'preload.cjs': preload };
-  for (const [name, text] of Object.entries(files)) await writeFile(path.join(cwd, name), text);
-  const env = { NODE_OPTIONS: `--require ${JSON.stringify(path.join(cwd, 'preload.cjs'))}` };
-  const alone = await run('alone', 1, env);
+  await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(job));
+  const interval = ['--set', 'train.schedule.validationInterval=6'];
+  const alone = await run('alone', 1, interval);
   assert.deepEqual(
     alone.points.map(({ step, count }) => [step, count]),
     [0, 3, 6, 11, 14].map((step) => [step, 6]),
   );
-  assert.deepEqual(await run('two', 2, env), alone);
+  assert.deepEqual(await run('two', 2, interval), alone);
   assert.deepEqual(await run('plain', 1), { ...alone, points: [] });
 });

@@ -8,6 +8,8 @@ for (const [clips, field, intervals] of [
   [200_000, 'defaults=6', 12],
   [48_000, 'trainers.replicas=4', 3],
   [47_999, 'defaults=6', undefined],
+  [2000, 'train.schedule.validationInterval=1000', 2],
+  [2000, 'train.schedule.validationInterval=5000', 1],
   [200_000, 'defaults=5', undefined],
   [200_000, 'task=imageClassification', undefined],
 ] as const) {
@@ -21,3 +23,9 @@ for (const [clips, field, intervals] of [
     );
   });
 }
+
+it('validationInterval is refused in a job without a LoRA stage', () => {
+  const text = "task: videoClassification\nmodel: 'hf:a/b'\ndata: 'file:clips'";
+  const fields = ['train.schedule.preset=linear-probe', 'train.schedule.validationInterval=100'];
+  assert.throws(() => parseJobFile(text, 'job.yaml', fields), { code: 'JobInvalid', message: /validationInterval/ });
+});

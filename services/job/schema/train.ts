@@ -97,6 +97,10 @@ export const scheduleSchema = z
       'Video jobs with preset: lp-lora only: the maximum number of training clips of the head stage. Default: 20,000, ' +
         'or 50 per class if that is more, in a dataset with at least twice as many.',
     ).optional(),
+    validationInterval: count(
+      'Video jobs with preset: lp-lora only: the number of training clips between two validations within a LoRA epoch. ' +
+        'Each reads as many validation clips, up to 1,024. Default: 16,000, in a dataset with at least three times as many.',
+    ).optional(),
     stages: z.array(stageSchema).min(1).max(64).optional().describe('The stages, in order.'),
   })
   .describe(
