@@ -20,8 +20,14 @@ function withModelFields(workload: Workload, fields: object): Workload {
 }
 
 /**
- * Among millions of activations, rounding flips a ReLU or a max pooling, which changes a gradient by more than the bound.
- * These models' backward passes therefore get fewer activations. VGG gets small images, or trains only the dense layers,
+ * Among millions of activations, rounding changes which input some max poolings select, and with it a gradient by up to
+ * 0.5%. The whole gradients of these models get a wider bound, which a wrong kernel still exceeds.
+ */
+const hasManyMaxPoolings = (name: string): boolean => /^(VGG|builtin:(vgg\d+|inceptionV3))$/.test(name);
+const maxPoolingErrorMax = 0.02;
+
+/**
+ * The usual bound holds for those models with fewer activations. VGG gets small images, or trains only the dense layers,
  * which need 224 pixels. InceptionV3 does not accept such small images, so it trains only its 11 mixed blocks.
  */
 function withFewerActivations(name: string, workload: Workload): Workload {
@@ -39,9 +45,11 @@ describe("compiled in float32, results equal those of TensorFlow's own kernels",
     DETR: detrWorkload,
     'VGG convolutions': withModelFields(imageWorkloads.VGG as Workload, { cut: 'block5_pool', input: { size: 32 } }),
   })) {
-    it(name, async (context) =>
-      assert.ok((await deviationOf(context, withFewerActivations(name, workload), 'float32')).error < float32ErrorMax),
-    );
+    it(name, async (context) => {
+      assert.ok((await deviationOf(context, withFewerActivations(name, workload), 'float32')).error < float32ErrorMax);
+      if (hasManyMaxPoolings(name))
+        assert.ok((await deviationOf(context, workload, 'float32')).error < maxPoolingErrorMax);
+    });
   }
 });
 
