@@ -22,7 +22,7 @@ export function changedFiles(since) {
 }
 
 /**
- * Tests that import a changed source. End-to-end tests and the slow and extended ones in test/ are only counted, in
+ * Tests that import a changed source. End-to-end tests and the slow ones in test/ are only counted, in
  * `left`, unless they changed too.
  * @template {{ readonly in: string }} Test
  * @param {ReadonlySet<string>} changed
@@ -35,7 +35,7 @@ export function affectedTests(changed, tests, { outputs }) {
   let left = 0;
   for (const test of tests) {
     const sources = sourcesOf(test.in, outputs);
-    const isLong = sources.has(startsRuns) || /^test\/.*\.(slow|extended)\.test\.ts$/.test(test.in);
+    const isLong = sources.has(startsRuns) || /^test\/.*\.slow\.test\.ts$/.test(test.in);
     if (isLong && !changed.has(test.in)) left++;
     else if (isAffected(sources, changed)) reached.push(test);
   }

@@ -45,7 +45,7 @@ export async function compileModules(modules, outdir, bug = null) {
 /**
  * Compiles each module to a file that holds all of its sources. Node takes seconds to load the thousand chunks that
  * the tests of a package would share with others.
- * @param {string[]} modules
+ * @param {(string | { in: string, out: string })[]} modules
  * @param {string} outdir below the root of the checkout
  */
 export async function compileStandalone(modules, outdir) {

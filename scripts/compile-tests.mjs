@@ -42,7 +42,7 @@ const processes = [...testProcesses(since ? await chosen() : tests)].map(([share
   return file;
 });
 await compileStandalone(
-  processes.map((file) => `${file}.js`),
+  [...processes.map((file) => `${file}.js`), { in: 'test/support/job-host/main.ts', out: 'job-host' }],
   directory,
 );
 for (const file of processes) console.log(`${file}.mjs`);

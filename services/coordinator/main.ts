@@ -12,24 +12,7 @@
 
 import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
-import { openMetricsEndpoint } from './metrics/metrics-endpoint.ts';
-import { reportEnd, reportError } from './program/ending.ts';
-import { readEnvironment } from './program/environment.ts';
-import { serveOnCluster } from './program/serve-on-cluster.ts';
-import { serveOptions } from './program/serve-options.ts';
-import { serveJob } from './serve-job.ts';
+import { runCoordinator } from './program/run-coordinator.ts';
 
-async function main(): Promise<number> {
-  configureNetwork(networkEnvironment(process.env));
-  const environment = readEnvironment(process.env);
-  const { isReplaced, uid } = environment;
-  const given = await serveOptions(process, environment);
-  const options = { ...given, metrics: await openMetricsEndpoint(environment.metricsListen) };
-  const final = await (isReplaced && uid !== null ? serveOnCluster(process, options, uid) : serveJob(options));
-  return reportEnd(process, final);
-}
-
-main().then(
-  (status) => process.exit(status),
-  (thrown: unknown) => process.exit(reportError(process, thrown)),
-);
+configureNetwork(networkEnvironment(process.env));
+void runCoordinator(process, process.env).then((status) => process.exit(status));

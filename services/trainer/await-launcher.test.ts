@@ -23,8 +23,7 @@ for (const [what, env, input, expected] of [
   ],
   ['whose launcher closes stdin gets no environment', launched, '', null],
 ] as const) {
-  test(`a trainer ${what}`, async (context) => {
-    context.mock.getter(process, 'stdin', () => Readable.from([input]));
-    assert.deepEqual(await awaitLauncher(env), expected);
+  test(`a trainer ${what}`, async () => {
+    assert.deepEqual(await awaitLauncher(env, Readable.from([input])), expected);
   });
 }

@@ -51,7 +51,7 @@ describe('the trained weights', { skip: await skipWithoutEngine() }, () => {
   });
 
   it('are bitwise identical with 1, 2 and 4 trainers', async () => {
-    plain = await trainedBy([1, 2, 4], folder);
+    plain = await trainedBy([1, 2, 4], folder, { isolated: true });
     assert.ok((plain.test.calibrated?.temperature ?? 1) !== 1, 'a temperature was fitted');
   });
 

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { startThaw } from './thaw-process.ts';
+import { runTracked } from './thaw-process.ts';
 
 /** Takes the path of the run's folder, whole or in segments. */
 export async function reportIn(...out: readonly string[]): Promise<Report> {
@@ -24,6 +24,8 @@ export interface DeterminismOptions {
   readonly out?: string;
   /** More arguments of `thaw run`. */
   readonly args?: readonly string[];
+  /** Gives the coordinator and each trainer a process. */
+  readonly isolated?: boolean;
 }
 
 /**
@@ -32,14 +34,14 @@ export interface DeterminismOptions {
 export async function trainedBy(
   trainers: readonly number[],
   folder: string,
-  { out = 'out', args = [] }: DeterminismOptions = {},
+  { out = 'out', args = [], isolated = false }: DeterminismOptions = {},
 ): Promise<Report> {
   let first: Report | null = null;
   for (const count of trainers) {
     const result = path.join(folder, `${out}-${count}`);
     const run = ['run', 'job.yaml', '--trainers', `${count}`, '--out', result, '--json', ...args];
-    const thaw = await startThaw(run, { cwd: folder });
-    const { status, said } = await thaw.ended;
+    const thaw = await runTracked(run, { cwd: folder, isolated });
+    const { status, said } = thaw.ended;
     assert.equal(status, 0, said);
     const report = await reportIn(result);
     assert.equal(report.trainers.length, count);

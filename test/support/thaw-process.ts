@@ -1,4 +1,4 @@
-// Runs the CLI as a subprocess and tags its descendants, so that a test can kill a trainer and verify that no process
+// Runs the CLI, as a subprocess or on a job host, and tags its descendants, so that a test can kill a trainer and verify that no process
 // or temporary file is left.
 
 import assert from 'node:assert/strict';
@@ -10,12 +10,15 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { commandLine } from '../../services/setup/programs.mjs';
 import { compileChangedPrograms } from '../../services/setup/set-up.mjs';
+import { canHost, runOnHost } from './job-host/hosts.ts';
 import { ownCache } from './own-cache.ts';
 
 export interface ThawOptions {
   readonly cwd: string;
   /** Added to this process's environment. The run has its own cache unless THAW_CACHE selects a shared one. */
   readonly env?: NodeJS.ProcessEnv;
+  /** Gives the command its own processes, instead of a job host (job-host/main.ts). */
+  readonly isolated?: boolean;
   /** Runs as this user and group; needs root. */
   readonly user?: number;
   /** A wrapper program and its arguments, such as `nsenter …`. */
@@ -52,30 +55,15 @@ export interface Relative {
 const mark = 'THAW_TEST_RUN';
 const pollMilliseconds = 20;
 
+/** Starts a command in its own process. */
 export async function startThaw(args: readonly string[], options: ThawOptions): Promise<ThawProcess> {
-  const { cwd, env, user, through = [] } = options;
-  await compileChangedPrograms();
-  const id = randomBytes(8).toString('hex');
-  const own = path.join(cwd, `tmp-${id}`);
-  const temporary = path.join(own, 'tmp');
-  await mkdir(temporary, { recursive: true });
-  await chmod(temporary, 0o777);
-  const cache = env?.THAW_CACHE ?? (await ownCache(path.join(own, 'cache')));
+  const { cwd, user, through = [] } = options;
+  const { env, id, temporary } = await prepareCommand(options);
   const started = performance.now();
   const [command, ...rest] = [...through, process.execPath, commandLine, ...args];
   const child = spawn(command as string, rest, {
     cwd,
-    env: {
-      ...process.env,
-      NO_COLOR: '1',
-      // Tiny models are fastest on one trainer, but tests and benchmarks want the group that they ask for.
-      THAW_USE_ALL_TRAINERS: '1',
-      AWS_EC2_METADATA_DISABLED: 'true',
-      ...env,
-      THAW_CACHE: cache,
-      TMPDIR: temporary,
-      [mark]: id,
-    },
+    env,
     stdio: ['ignore', 'pipe', 'pipe'],
     ...(user !== undefined && { uid: user, gid: user }),
   });
@@ -88,10 +76,7 @@ export async function startThaw(args: readonly string[], options: ThawOptions): 
     stderr += text;
   });
   const ended = new Promise<Ended>((resolve) => {
-    child.once('close', (status, signal) => {
-      const said = `${stderr}${stdout.trimEnd().split('\n').at(-1)}`;
-      resolve({ status, signal, stdout, stderr, said, seconds: (performance.now() - started) / 1000 });
-    });
+    child.once('close', (status, signal) => resolve(endedWith({ status, signal, stdout, stderr }, started)));
   });
   const pid = child.pid as number;
   return {
@@ -105,8 +90,52 @@ export async function startThaw(args: readonly string[], options: ThawOptions): 
   };
 }
 
+/** Runs a command to its end. Under `npm test`, it runs on a job host unless it needs processes of its own. */
 export async function runThaw(args: readonly string[], options: ThawOptions): Promise<Ended> {
-  return (await startThaw(args, options)).ended;
+  return (await runTracked(args, options)).ended;
+}
+
+/** Also returns the command's processes and temporary files that still exist. */
+export async function runTracked(
+  args: readonly string[],
+  options: ThawOptions,
+): Promise<{ readonly ended: Ended } & Pick<ThawProcess, 'family' | 'temporaryFiles'>> {
+  const { cwd, isolated, user, through } = options;
+  if (isolated || user !== undefined || through || !canHost(args, options.env)) {
+    const thaw = await startThaw(args, options);
+    return { ...thaw, ended: await thaw.ended };
+  }
+  const { env, id, temporary } = await prepareCommand(options);
+  const started = performance.now();
+  const reply = await runOnHost({ args, cwd: path.resolve(cwd), env });
+  const ended = endedWith({ ...reply, signal: null }, started);
+  return { ended, family: async () => markedProcesses(id), temporaryFiles: () => readdir(temporary) };
+}
+
+async function prepareCommand({ cwd, env: added }: ThawOptions) {
+  await compileChangedPrograms();
+  const id = randomBytes(8).toString('hex');
+  const own = path.join(cwd, `tmp-${id}`);
+  const temporary = path.join(own, 'tmp');
+  await mkdir(temporary, { recursive: true });
+  await chmod(temporary, 0o777);
+  const env = {
+    ...process.env,
+    NO_COLOR: '1',
+    // Tiny models are fastest on one trainer, but tests and benchmarks want the group that they ask for.
+    THAW_USE_ALL_TRAINERS: '1',
+    AWS_EC2_METADATA_DISABLED: 'true',
+    ...added,
+    THAW_CACHE: added?.THAW_CACHE ?? (await ownCache(path.join(own, 'cache'))),
+    TMPDIR: temporary,
+    [mark]: id,
+  };
+  return { env, id, temporary };
+}
+
+function endedWith(end: Omit<Ended, 'said' | 'seconds'>, started: number): Ended {
+  const said = `${end.stderr}${end.stdout.trimEnd().split('\n').at(-1)}`;
+  return { ...end, said, seconds: (performance.now() - started) / 1000 };
 }
 
 /** Runs a command that must succeed, and returns its stdout. */

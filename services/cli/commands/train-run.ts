@@ -43,7 +43,7 @@ function start(run: Run): Promise<LocalRun> {
   const { stagesSince = options.fresh ? Date.now() : 0 } = run;
   const { overwrite, finish, allowEngineChange, trainers: trainersOverride } = options;
   const resume = options.resume !== undefined;
-  const { env, cacheDirectory } = world;
+  const { env, cacheDirectory, spawn } = world;
   const wire = wireOptions(world, options);
   const starting = (activity: string): void => view.starting(activity);
   return Promise.race([
@@ -66,6 +66,7 @@ function start(run: Run): Promise<LocalRun> {
         wire,
         env,
         cacheDirectory,
+        spawn,
         starting,
         warn: (message) => view.warn(message),
         stopping,

@@ -10,6 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { awaitExit } from '@thaw/common/system/await-exit.ts';
 import { memoryRemedy, watchOomKills } from '@thaw/common/system/oom-kills.ts';
+import type { Spawn } from '@thaw/terminal/command/world.ts';
 
 export interface ChildOptions {
   /** Name of the process in logs and messages: coordinator, trainer-0, nats-server. */
@@ -51,12 +52,10 @@ export interface Child {
 
 const lastLinesMax = 20;
 
-export function startChild(options: ChildOptions): Child {
-  const process = spawn(options.command, options.args, {
-    env: options.env,
-    stdio: ['pipe', 'pipe', 'pipe'],
-    detached: true,
-  });
+export const spawnDetached: Spawn = (command, args, env) => spawn(command, args, { env, detached: true });
+
+export function startChild(options: ChildOptions, start = spawnDetached): Child {
+  const process = start(options.command, options.args, options.env);
   const describeOomKill = watchOomKills();
   let isKilled = false;
   let exit: Exit | null = null;

@@ -19,6 +19,7 @@ import { resultFiles } from '@thaw/results/result-files.ts';
 import { engineComponents, ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
 import type { Stopping } from '@thaw/terminal/command/signals.ts';
 import { assignGpus } from '@thaw/terminal/command/trainer-gpus.ts';
+import type { Spawn } from '@thaw/terminal/command/world.ts';
 import { startBroker } from './broker.ts';
 import { type Child, type ChildOptions, startChild } from './child.ts';
 import { type CoordinatorChild, type ReadyCoordinator, startCoordinator } from './coordinator.ts';
@@ -55,6 +56,7 @@ export interface LocalRunOptions {
   readonly wire: WireOptions;
   readonly env: NodeJS.ProcessEnv;
   readonly cacheDirectory: string;
+  readonly spawn?: Spawn | undefined;
   /** Called with a description of each startup step. */
   readonly starting: (activity: string) => void;
   readonly warn: (message: string) => void;
@@ -109,7 +111,7 @@ export async function startLocalRun(options: LocalRunOptions, children: Child[])
   const files = resultFiles(out);
   const start = (child: ChildOptions): Child => {
     if (stopping.isRequested) throw new ThawError('Cancelled', `asked to stop before ${child.name} was started`);
-    const started = startChild(child);
+    const started = startChild(child, options.spawn);
     children.push(started);
     return started;
   };

@@ -1,8 +1,15 @@
 // A command's execution context: environment, folders and streams. main.ts and program/ create it, and no other CLI
 // code reads the process environment or exits the process.
 
+import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
+
+export type Spawn = (
+  command: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+) => ChildProcessWithoutNullStreams;
 
 export interface World {
   readonly env: NodeJS.ProcessEnv;
@@ -25,6 +32,8 @@ export interface World {
   readonly argv: readonly string[];
   /** Notifies the parent process, if it is waiting (--detach), that the run has started. */
   readonly notifyStarted: () => void;
+  /** Starts the processes of a local run. Default: as children of this process. */
+  readonly spawn?: Spawn | undefined;
   /** Sets the status to exit with when the command finishes. The first nonzero status wins. */
   exitWith(status: number): void;
 }
