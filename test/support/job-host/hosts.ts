@@ -29,8 +29,8 @@ const socketPrefix = path.join(os.tmpdir(), `thaw-host-${path.basename(folder)}-
 
 /** The other commands handle signals, serve, or inspect their own process. */
 const hostedCommands = /^(run|init|validate|data|plan|lr-find|predict|evaluate|label|embed|nearest|model|runs)$/;
-/** Variables that take effect only when a process starts or loads its engine. */
-const startVariables = /^(NODE_|LD_|GLIBC_|NULL_GPU_|CUDA_|THAW_TEST_|THAW_TENSORFLOW)/;
+/** Variables that take effect only when a process starts or loads its engine. A trainer names its downloads by its PID. */
+const startVariables = /^(AWS_|NODE_|LD_|GLIBC_|NULL_GPU_|CUDA_|THAW_TEST_|THAW_TENSORFLOW)/;
 
 export const idleName = (socketFile: string): string => `${socketFile}.idle`;
 

@@ -2,9 +2,11 @@
 // production code, but they share this process and its engine, whose start takes most of a small job's CPU time.
 // The broker, gRPC and the trainers' threads are real. hosts.ts starts and shares the hosts.
 
-import { renameSync, rmSync, unlinkSync } from 'node:fs';
+import { readdirSync, renameSync, rmSync, unlinkSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
 import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import type { Worker } from 'node:worker_threads';
 import { allCommands } from '@thaw/cli/program/all-commands.ts';
@@ -13,11 +15,13 @@ import { runCommandLine } from '@thaw/cli/program/run-command-line.ts';
 import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { programFlags } from '@thaw/common/system/program-list.ts';
+import { decodingShells } from '@thaw/tasks/modalities/ffmpeg/decoding-shells.ts';
 import { commandLine } from '../../../services/setup/programs.mjs';
 import { HostedProcess, hostingSpawn } from './hosted-process.ts';
 import { type HostReply, type HostRequest, idleName } from './hosts.ts';
 
 const idleMilliseconds = 30_000;
+const cleanupPollsMax = 500;
 /** Trainers never free their models, so a host that has grown this far is replaced. */
 const residentBytesMax = 1.5 * 2 ** 30;
 
@@ -38,7 +42,8 @@ function serve(socket: Socket): void {
     const { isClean, ...reply } = await run(JSON.parse(line) as HostRequest);
     socket.off('close', abandon);
     // The exit ends the reply, so the test continues only after this host has closed its files.
-    if (!isClean || process.memoryUsage.rss() > residentBytesMax) return socket.write(JSON.stringify(reply), () => process.exit(0));
+    if (!isClean || process.memoryUsage.rss() > residentBytesMax)
+      return socket.write(JSON.stringify(reply), () => process.exit(0));
     becomeIdle();
     return socket.end(JSON.stringify(reply));
   });
@@ -67,12 +72,20 @@ async function run({ args, cwd, env }: HostRequest): Promise<HostReply & { reado
   const hosting = { ...world, spawn: hostingSpawn(programs) };
   await runCommandLine(hosting, allCommands(hosting), cli.argv);
 
-  await Promise.all([...threads].map((thread) => thread.terminate()));
-  threads.clear();
+  await endHelpers();
   await cli.close(status());
   process.chdir('/');
   const isClean = programs.every(({ hasReturned }) => hasReturned && status() === 0);
   return { ...output, status: status(), isClean };
+}
+
+/** Ends the threads and decoders that would have exited with their processes. Decoders delete their folders afterward. */
+async function endHelpers(): Promise<void> {
+  await Promise.all([...threads].map((thread) => thread.terminate()));
+  threads.clear();
+  decodingShells.endIdle();
+  const hasDecoders = () => readdirSync(tmpdir()).some((name) => name.startsWith('thaw-video-'));
+  for (let polls = 0; polls < cleanupPollsMax && hasDecoders(); polls++) await delay(10);
 }
 
 /** Whoever renames or deletes the idle socket first owns this host. */

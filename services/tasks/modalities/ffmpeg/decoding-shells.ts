@@ -51,6 +51,11 @@ export class DecodingShells {
       else this.#free += 1;
     }
   }
+
+  /** Ends the idle shells, which otherwise last as long as this thread. */
+  endIdle(): void {
+    for (const shell of this.#idle.splice(0)) shell.end();
+  }
 }
 
 export const decodingShells = new DecodingShells(decodingLimits);
