@@ -298,7 +298,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     'large-video': {
       summary: 'A whole video job from a bucket, on simulated hosts and GPUs',
       options: {
-        cases: 'all, such as compiled,lora,blocks-bucket,lora-speedup,faults',
+        cases: 'all, such as compiled,blocks-bucket,speedup,faults',
         datasets: 'a folder of MP4 videos of 10 s, for the case copies',
         images: 'the clips of each case',
         members: '1,4,8 (hosts)',

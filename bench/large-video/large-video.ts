@@ -89,19 +89,8 @@ const cases: Readonly<Record<string, Case>> = {
     const planned = plan?.configured.stages.at(-1)?.seconds;
     await measure('compiled, copies of real videos', logged, given, planned, { plansLastStage: true });
   },
-  lora: busyCase('default job', 4),
   'blocks-bucket': busyCase('last-blocks, feature bucket', 24),
   'blocks-store': busyCase('last-blocks, default store', 24),
-  async 'lora-speedup'(measure, setup, { images: clips = 1280, members = [1, 4] }) {
-    // All hosts compile their model on the same two cores, which takes a quarter of the time with six blocks.
-    const model = { ...setup.model, cut: 'block_5_add2' };
-    const jobOn = (hosts: number) => unfrozenJob('default job', slowed({ ...setup, model, clips }, 96, hosts));
-    const planned = await plannedSeconds(jobOn(1).setup, jobOn(1).options);
-    for (const replicas of members) {
-      const job = jobOn(replicas);
-      await measure('default job, speedup', job.setup, { ...job.options, replicas }, planned.get(replicas));
-    }
-  },
   async 'slow-node'(measure, setup, { images: clips = 320 }) {
     const { job, options } = fourBlocks({ ...setup, clips });
     await measure('four equal GPUs', job, options);

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { splitCheckFolder } from '@thaw/datasets/near-duplicates/split-check-cache.ts';
 import type { GpuScaling } from '@thaw/plan/gpu-scaling.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
 import { nullGpu } from '../../test/gpu/null-gpu.ts';
 import { ffmpeg } from '../../test/support/fixtures/small-video.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
@@ -106,7 +107,7 @@ export async function runJob(setup: Setup, options: RunOptions) {
       const secondsAgo = (kind: string): number =>
         (Date.now() - Date.parse(String(events.find((event) => event.kind === kind)?.at))) / 1000;
       const lastTime = (kind: string): number =>
-        Date.parse(String(events.findLast((event) => event.kind === kind)?.at));
+        Date.parse(String(lastStageEvents(events).find((event) => event.kind === kind)?.at));
       const startSeconds = seconds - secondsAgo('stageStarted');
       const headSeconds = seconds - secondsAgo('stageEnded') - passEnd;
       await options.linger?.();
@@ -141,6 +142,13 @@ export async function runJob(setup: Setup, options: RunOptions) {
       };
     }),
   );
+}
+
+/** The events of the schedule's last stage. The null driver's constant loss rolls it back, so `full-head` may follow. */
+export function lastStageEvents(events: readonly JobEvent[]): JobEvent[] {
+  const start = events.findLastIndex((event) => event.kind === 'stageStarted' && event.name !== 'full-head');
+  const end = events.findIndex(({ kind }, index) => index > start && kind === 'stageEnded');
+  return events.slice(start, end + 1);
 }
 
 /** The estimates of `thaw plan --measure` for the whole job, by number of hosts. */

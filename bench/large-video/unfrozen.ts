@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { workspaceStoreBytes } from '@thaw/plan/feature-space.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
-import type { RunOptions, Setup } from './scenarios.ts';
+import { lastStageEvents, type RunOptions, type Setup } from './scenarios.ts';
 
 export const a100Tflops = 156;
 /** 25 Gbit/s for each host, which is the least that cloud machines with an A100 have. */
@@ -21,14 +21,14 @@ export const simulatedGpu = (slowdown: number): NodeJS.ProcessEnv => ({
 });
 
 /** Slows the whole GPU, its bus, and the bucket's latency and bandwidth by one factor. */
-export function slowed(setup: Setup, factor: number, hosts = 1): Setup {
+export function slowed(setup: Setup, factor: number): Setup {
   const gpu = {
     ...simulatedGpu(factor),
     NULL_GPU_MEMORY_GBPS: String(1555 / factor),
     NULL_GPU_PINNED_GBPS: String(25 / factor),
     NULL_GPU_PAGEABLE_GBPS: String(10 / factor),
   };
-  const bytesPerSecond = (hosts * linkBytesPerSecond) / factor;
+  const bytesPerSecond = linkBytesPerSecond / factor;
   return { ...setup, gpu, latencyMilliseconds: factor * setup.latencyMilliseconds, bytesPerSecond };
 }
 
@@ -85,7 +85,7 @@ export function busyShare(busyLog: string, events: readonly JobEvent[]): Record<
     .trim()
     .split('\n')
     .map((line) => line.split(' ').map(Number));
-  const inStage = events.slice(events.findLastIndex(({ kind }) => kind === 'stageStarted'));
+  const inStage = lastStageEvents(events);
   const timesOf = (kind: JobEvent['kind']) =>
     inStage.flatMap((one) => (one.kind === kind ? [Date.parse(String(one.at)) / 1000] : []));
   const busyAt = (time: number): number => totals.findLast(([at = 0]) => at <= time)?.[1] ?? 0;

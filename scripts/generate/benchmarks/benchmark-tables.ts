@@ -8,6 +8,7 @@ import type { CopiesResult } from '../../../bench/video/copies.ts';
 import type { CopyAccuracyResult } from '../../../bench/video/copy-accuracy.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
 import { rowsByGroup, twoDecimals } from './cells.ts';
+import { compiledHostsTable } from './compiled-hosts-table.ts';
 import { largeVideoTable, videoPlanTable } from './large-video-table.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
 import { monitoringTable } from './monitoring-table.ts';
@@ -56,6 +57,7 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   ),
   monitoring: monitoringTable,
   'multi-gpu': multiGpuTable,
+  'compiled-hosts': compiledHostsTable,
   'local-steps': localStepsTable,
   published: (results: readonly PublishedResult[]) =>
     tableOf(

@@ -4,7 +4,9 @@ import type { Row } from '../markdown-table.ts';
 
 export const twoDecimals = (value: number): string => value.toFixed(2);
 export const seconds = (value: number): string => `${value < 20 ? Number(value.toPrecision(2)) : Math.round(value)} s`;
-export const hours = (inSeconds: number): string => `${(inSeconds / 3600).toFixed(1)} h`;
+const hours = (inSeconds: number): string => `${(inSeconds / 3600).toFixed(1)} h`;
+export const duration = (inSeconds: number): string =>
+  inSeconds < 3600 ? `${Math.ceil(inSeconds / 60)} min` : hours(inSeconds);
 export const gigabytes = (bytes: number): string => `${Number((bytes / 1e9).toPrecision(2))} GB`;
 export const percent = (value: number): string => `${Math.round(100 * value)}%`;
 export const grouped = (value: number): string => Math.round(value).toLocaleString('en-US');

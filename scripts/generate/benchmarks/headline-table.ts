@@ -1,75 +1,50 @@
-// The README's figures for the large video job: its cost, its scaling, and the accuracy on the video datasets.
+// The README's answers to a newcomer's questions: what unfreezing gains, and what the large video job costs.
 
-import type { RooflineResult } from '../../../bench/compile/roofline.ts';
 import { meanOf, percentage } from '../../../bench/harness/statistics.ts';
 import type { LargeVideoResult } from '../../../bench/large-video/large-video.ts';
 import type { VideoPlanResult } from '../../../bench/large-video/video-plan.ts';
-import { datasets, newDomainDatasets, recipes } from '../../../bench/quality/datasets.ts';
 import type { QualityResult } from '../../../bench/quality/quality.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
-import { found, grouped, hours } from './cells.ts';
-import { storedResults, versionsOf } from './stored-results.ts';
+import { duration, found, grouped } from './cells.ts';
+import { storedResults } from './stored-results.ts';
 
 export async function headlineTable(root: string): Promise<string> {
   const read = async (name: string) => (await storedResults(root, name)).results;
   return tableOf(
-    ['Measurement', 'Thaw', 'PyTorch', 'Version'],
-    [
-      ...costRows(await read('video-plan'), await read('roofline')),
-      speedupRow(await read('large-video')),
-      accuracyRow(await read('quality')),
-    ],
+    ['Question', 'Answer'],
+    [gainRow(await read('quality')), ...costRows(await read('video-plan')), untestedRow(await read('large-video'))],
   );
 }
 
-function costRows(plans: readonly VideoPlanResult[], roofline: readonly RooflineResult[]): Row[] {
-  const plan = found(plans, () => true);
-  const lora = found(plan.stages, ({ name }) => name === 'lora');
-  const trainedClips = lora.steps * lora.microBatch * plan.shards;
-  const sides = ['fusedAttention', 'torch'].map((wanted) =>
-    found(roofline, ({ model, method }) => model.startsWith('V-JEPA') && method === wanted),
-  );
+function gainRow(results: readonly QualityResult[]): Row {
+  const accuracy = (name: string, wanted: string): string => {
+    const { runs } = found(results, ({ dataset, method }) => dataset === name && method === wanted);
+    return `${percentage(meanOf(runs.map((run) => Number(run.accuracy))))}%`;
+  };
+  const change = (name: string): string => `${accuracy(name, 'head')} to ${accuracy(name, 'thaw')}`;
   return [
-    [
-      `GPU hours for ${grouped(plan.clips)} videos at 720p, **estimated** for an A100 with 8 cores`,
-      hours(3600 * plan.gpuHours),
-      'not estimated',
-      versionsOf(plan),
-    ],
-    [
-      'LoRA kernels of that job on a **simulated** A100',
-      ...sides.map(({ step }) => hours((trainedClips * step.milliseconds) / 1000)),
-      versionsOf(plan, ...sides),
-    ],
-    [
-      'LoRA step per clip on a **simulated** A100',
-      ...sides.map(({ step }) => `${Math.round(step.milliseconds)} ms`),
-      versionsOf(...sides),
-    ],
+    'What does unfreezing gain over a head?',
+    `In [lip reading](docs/benchmarks.md#default-settings), test accuracy goes from ${change('grid')} with 2,100 clips (GRID), but from ${change('words')} with 1,100 (MIRACL-VC1).`,
   ];
 }
 
-function speedupRow(results: readonly LargeVideoResult[]): Row {
-  const on = (count: number) => found(results, ({ name, hosts }) => name === 'default job, speedup' && hosts === count);
+function costRows(plans: readonly VideoPlanResult[]): Row[] {
+  const on = (count: number) => found(plans, ({ gpus }) => gpus === count);
+  const cost = ({ seconds, gpuHours }: VideoPlanResult) => `${duration(seconds)} and ${gpuHours.toFixed(1)} GPU hours`;
+  const { clips, preprocessing } = on(1);
   return [
-    `Speedup of the whole job on ${grouped(on(4).clips)} clips with 4 **simulated** GPUs`,
-    `${(on(1).seconds / on(4).seconds).toFixed(1)}×`,
-    'not measured',
-    versionsOf(on(1), on(4)),
+    [
+      `What do ${grouped(clips)} videos cost on one A100?`,
+      `An [estimated](docs/videos-on-gpus.md#3-plan-the-job) ${cost(on(1))}, plus ${grouped(preprocessing?.coreHours ?? 0)} CPU core hours for decoding.`,
+    ],
+    ['On 32 A100s?', `An estimated ${cost(on(32))}, plus the same decoding.`],
   ];
 }
 
-function accuracyRow(results: readonly QualityResult[]): Row {
-  const accuracyOf = ({ runs }: QualityResult): number => meanOf(runs.map(({ accuracy }) => Number(accuracy)));
-  const isBaseline = ({ method }: QualityResult): boolean => method !== 'thaw' && method !== 'head';
-  const byDataset = [...datasets.filter(({ recipe }) => recipe === recipes.videos), ...newDomainDatasets]
-    .map(({ name }) => results.filter(({ dataset }) => dataset === name))
-    .filter((own) => own.some(({ method }) => method === 'thaw'));
-  const thaw = byDataset.map((own) => found(own, ({ method }) => method === 'thaw'));
-  const best = byDataset.map((own) => Math.max(...own.filter(isBaseline).map(accuracyOf)));
+function untestedRow(results: readonly LargeVideoResult[]): Row {
+  const clipsMax = grouped(Math.max(...results.map(({ clips }) => clips)));
   return [
-    `Mean test accuracy on ${byDataset.length} video datasets`,
-    ...[thaw.map(accuracyOf), best].map((accuracies) => `${percentage(meanOf(accuracies))}%`),
-    versionsOf(...thaw),
+    'What has never been run?',
+    `**No job has run on a real GPU**, only on a [stub CUDA driver](docs/gpu.md#what-is-tested). None has trained on more than ${clipsMax} videos.`,
   ];
 }

@@ -3,7 +3,7 @@
 import type { LargeVideoResult } from '../../../bench/large-video/large-video.ts';
 import type { VideoPlanResult } from '../../../bench/large-video/video-plan.ts';
 import { tableOf } from '../markdown-table.ts';
-import { found, gigabytes, grouped, hours, seconds, twoDecimals } from './cells.ts';
+import { duration, found, gigabytes, grouped, seconds, twoDecimals } from './cells.ts';
 import { versionsOf } from './stored-results.ts';
 
 const names = ['speedup', 'full speed', 'size', 'scaled', 'second job', 'CPUs', 'CPUs with faults'];
@@ -15,24 +15,20 @@ export function largeVideoTable(results: readonly LargeVideoResult[]): string {
 
 function unfrozenTable(results: readonly LargeVideoResult[]): string {
   const sorted = results.toSorted((a, b) => a.name.localeCompare(b.name) || a.hosts - b.hosts);
-  const rows = sorted.map((run) => {
-    const alone = run.plannedSeconds && !run.plansLastStage && sorted.find(({ name }) => name === run.name);
-    return [
-      run.name,
-      grouped(run.clips),
-      run.hosts,
-      run.gpuSlowdown ?? '',
-      seconds(run.seconds),
-      run.lastStageSeconds ? seconds(run.lastStageSeconds) : '',
-      ...[run.busy?.stage, run.busy?.steady].map((share) => (share ? `${Math.round(100 * share)}%` : '')),
-      alone ? twoDecimals(alone.seconds / run.seconds) : '',
-      run.plannedSeconds
-        ? twoDecimals(run.plannedSeconds / (run.plansLastStage ? run.lastStageSeconds : run.seconds))
-        : '',
-      run.busy ? twoDecimals(run.trainerDecodesPerClip) : '',
-      versionsOf(run),
-    ];
-  });
+  const rows = sorted.map((run) => [
+    run.name,
+    grouped(run.clips),
+    run.hosts,
+    run.gpuSlowdown ?? '',
+    seconds(run.seconds),
+    run.lastStageSeconds ? seconds(run.lastStageSeconds) : '',
+    ...[run.busy?.stage, run.busy?.steady].map((share) => (share ? `${Math.round(100 * share)}%` : '')),
+    run.plannedSeconds
+      ? twoDecimals(run.plannedSeconds / (run.plansLastStage ? run.lastStageSeconds : run.seconds))
+      : '',
+    run.busy ? twoDecimals(run.trainerDecodesPerClip) : '',
+    versionsOf(run),
+  ]);
   const header = [
     'unfrozen run',
     'clips',
@@ -43,7 +39,7 @@ function unfrozenTable(results: readonly LargeVideoResult[]): string {
     'GPU busy, last stage',
     'after its first epoch',
   ];
-  return tableOf([...header, 'speedup', 'planned / measured', "trainers' decodes per clip", 'version'], rows);
+  return tableOf([...header, 'planned / measured', "trainers' decodes per clip", 'version'], rows);
 }
 
 function headTable(results: readonly LargeVideoResult[]): string {
@@ -86,8 +82,7 @@ export function videoPlanTable(results: readonly VideoPlanResult[]): string {
   const { passSeconds, preprocessing, stages, storedBytes } = found(results, () => true);
   const passOf = (one: VideoPlanResult): number => Math.max(...Object.values(one.passSeconds));
   const [limit] = found(Object.entries(passSeconds), ([, time]) => time === Math.max(...Object.values(passSeconds)));
-  const times = (secondsOf: (one: VideoPlanResult) => number): string[] =>
-    results.map(secondsOf).map((seconds) => (seconds < 3600 ? `${Math.ceil(seconds / 60)} min` : hours(seconds)));
+  const times = (secondsOf: (one: VideoPlanResult) => number): string[] => results.map(secondsOf).map(duration);
   const stageRows = stages.map((stage, index) => [
     `Stage \`${stage.name}\``,
     ...times((one) => Number(one.stages[index]?.seconds) - (index === 0 ? passOf(one) : 0)),

@@ -6,7 +6,6 @@ import type { CpuResult } from '../../../bench/allreduce/allreduce-cpu.ts';
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { MemoryResult } from '../../../bench/chat/memory.ts';
 import type { SftResult } from '../../../bench/chat/sft.ts';
-import type { CompiledHostsResult } from '../../../bench/compile/compiled-hosts.ts';
 import type { ControlPlaneResult } from '../../../bench/coordination/control-plane.ts';
 import type { GoodputResult } from '../../../bench/coordination/goodput.ts';
 import type { OutageResult } from '../../../bench/coordination/outage.ts';
@@ -141,17 +140,6 @@ const allreduce: Summary = {
           '1 (Gloo)',
         ];
       }),
-    'compiled-hosts': (results: readonly CompiledHostsResult[]) =>
-      results
-        .filter(({ hosts }) => hosts > 1)
-        .map(({ hosts, slowdown, stepSeconds, exchangeSeconds }) => {
-          const alone = found(results, (other) => other.hosts === 1 && other.slowdown === slowdown);
-          return [
-            `Compiled LoRA step on ${hosts} **simulated** GPUs, ${slowdown > 1 ? `slowed ${slowdown}×` : 'at full speed'}`,
-            `${grouped(1000 * stepSeconds)} ms, with ${grouped(1000 * exchangeSeconds)} ms of exchange`,
-            `${grouped(1000 * alone.stepSeconds)} ms (one GPU)`,
-          ];
-        }),
   },
 };
 
