@@ -1,11 +1,6 @@
 // Every metric that a trainer serves.
 
-import {
-  asyncCallbackGauges,
-  callbackCounters,
-  callbackGauges,
-  labeledCallbackCounter,
-} from '@thaw/common/metrics/callback-metrics.ts';
+import { callbackCounters, callbackGauges, labeledCallbackCounter } from '@thaw/common/metrics/callback-metrics.ts';
 import type { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import { resources } from '@thaw/results/outlook.ts';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
@@ -288,7 +283,7 @@ function engineMetrics(registers: Registry[]) {
 
 /** Gauges that query the GPU when metrics are scraped. They are absent if there is no value. */
 function gpuMetrics(registry: Registry, gpu: GpuMonitor): void {
-  const gauge = asyncCallbackGauges(registry);
+  const gauge = callbackGauges(registry);
   gauge(
     'thaw_trainer_gpu_memory_used_bytes',
     "Memory in use on this trainer's GPU, by all processes and the driver.",

@@ -5,23 +5,9 @@ import { Counter, Gauge, type Registry } from 'prom-client';
 
 export type RegisterMetric = (name: string, help: string, read: () => number | null) => void;
 
-export function callbackGauges(registry: Registry): RegisterMetric {
-  return (name, help, read) =>
-    void new Gauge({
-      name,
-      help,
-      registers: [registry],
-      collect() {
-        const value = read();
-        if (value === null) this.remove();
-        else this.set(value);
-      },
-    });
-}
-
-/** Gauges whose callbacks take time. Those of one scrape run concurrently. */
-export function asyncCallbackGauges(registry: Registry) {
-  return (name: string, help: string, read: () => Promise<number | null>): void =>
+/** `read` may be asynchronous. The callbacks of one scrape run concurrently. */
+export function callbackGauges(registry: Registry) {
+  return (name: string, help: string, read: () => number | null | Promise<number | null>): void =>
     void new Gauge({
       name,
       help,
