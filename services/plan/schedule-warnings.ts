@@ -22,7 +22,7 @@ export function scheduleWarnings(parsed: ParsedJob, model: TrainableModel, stage
   return [...headWarnings(model, stages), ...adapterWarnings(model, stages), ...ofStages];
 }
 
-/** Local steps and overlapped steps have their own encodings, also in a preset. */
+/** Warns about stages that ignore int16: local and overlapped steps always send 32 bits. Presets are checked too. */
 export function precisionWarnings({ job }: ParsedJob, stages: readonly PreparedStage[]): string[] {
   if (job.spec.train.gradientPrecision !== 'int16') return [];
   const names = stages.flatMap(({ stage, plan }) =>

@@ -1,4 +1,4 @@
-// A coordinator from its environment to its exit status.
+// Runs a coordinator in a given process and environment, and returns its exit status.
 
 import { type MetricsEndpoint, openMetricsEndpoint } from '../metrics/metrics-endpoint.ts';
 import { serveJob } from '../serve-job.ts';

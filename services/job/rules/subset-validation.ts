@@ -2,7 +2,6 @@
 
 import type { Problem } from '@thaw/common/schema/problem.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-
 import type { JobSpec } from '../schema/job.ts';
 import { hasClips } from './input-rules.ts';
 import { hasLoraPreset } from './lora-preset.ts';

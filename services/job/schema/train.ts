@@ -99,7 +99,7 @@ export const scheduleSchema = z
     ).optional(),
     validationInterval: count(
       'Video jobs with preset: lp-lora only: the number of training clips between two validations within a LoRA epoch. ' +
-        'Each reads as many validation clips, up to 1,024. Default: 16,000, in a dataset with at least three times as many.',
+        'A validation reads this many clips too, but at most 1,024. Default: 16,000, from 48,000 training clips on.',
     ).optional(),
     stages: z.array(stageSchema).min(1).max(64).optional().describe('The stages, in order.'),
   })

@@ -1,4 +1,4 @@
-// A trainer from its environment to its exit status.
+// Runs a trainer in a given process and environment, and returns its exit status.
 
 import { randomBytes } from 'node:crypto';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';

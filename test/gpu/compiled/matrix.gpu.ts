@@ -21,7 +21,7 @@ function withModelFields(workload: Workload, fields: object): Workload {
 
 /**
  * Among millions of activations, rounding changes which input some max poolings select, and with it a gradient by up to
- * 1.2%. The whole gradients of these models get a wider bound, which a wrong kernel still exceeds.
+ * 1.2%. The whole gradients of these models get a wider bound.
  */
 const hasManyMaxPoolings = (name: string): boolean => /^(VGG|builtin:(vgg\d+|inceptionV3))$/.test(name);
 const maxPoolingErrorMax = 0.02;

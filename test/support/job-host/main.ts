@@ -1,5 +1,5 @@
 // A job host runs `thaw` commands for the tests, one at a time. The CLI, the coordinator and the trainers are the
-// production code, but they share this process and its engine, whose start takes most of a small job's CPU time.
+// production code, but they share this process and its engine, which saves their startup time.
 // The broker, gRPC and the trainers' threads are real. hosts.ts starts and shares the hosts.
 
 import { readdirSync, renameSync, rmSync, unlinkSync } from 'node:fs';
