@@ -1,7 +1,7 @@
 // Three of a job's four hosts break at once, each in another way. test/gpu/node-fault.gpu.ts breaks a GPU.
 
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, readlinkSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync, renameSync, writeFileSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -15,20 +15,18 @@ import { bucketJob } from './bucket-job.ts';
 
 type Host = ReturnType<HostedJob['host']>;
 
-/** Makes the decoders' next writes fail with ENOSPC. */
-function fillDisk({ disk }: Host): void {
-  for (const name of readdirSync(disk).filter((one) => one.startsWith('thaw-video-'))) {
-    symlinkSync('/dev/full', path.join(disk, name, 'full'));
-    renameSync(path.join(disk, name, 'full'), path.join(disk, name, 'run'));
-  }
-}
-
-function exhaustThreads({ disk }: Host): void {
+/** Affects every later decoder of the host, whether or not one is running or has run before. */
+function replaceDecoder({ disk }: Host, script: string): void {
   const decoder = cachedFfmpeg({ THAW_CACHE: path.join(disk, 'cache') });
-  const error = '[error] pthread_create() failed: Resource temporarily unavailable';
-  writeFileSync(`${decoder}.new`, `#!/bin/sh\necho '${error}' >&2; exit 245\n`, { mode: 0o755 });
+  writeFileSync(`${decoder}.new`, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   renameSync(`${decoder}.new`, decoder);
 }
+
+/** Makes ffmpeg's writes fail with ENOSPC. */
+const fillDisk = (host: Host) => replaceDecoder(host, `exec '${cachedFfmpeg(process.env)}' "$@" >/dev/full`);
+
+const exhaustThreads = (host: Host) =>
+  replaceDecoder(host, `echo '[error] pthread_create() failed: Resource temporarily unavailable' >&2; exit 245`);
 
 /** Whether a connection from this local port belongs to the host. */
 function ownsPort({ pids }: Host, port: number): boolean {
@@ -86,7 +84,7 @@ describe('a job with faulty nodes', { skip: await skipWithoutEngine() }, () => {
         fillDisk(job.host('trainer-0'));
         exhaustThreads(job.host('trainer-1'));
         bucket.faults = { isCutOff: (port) => ownsPort(cutOff, port) };
-        const { faults } = await job.until((status) => status.faults.length === 3);
+        const { faults } = await job.until((status) => status.faults.length === 3 || status.state === 'Succeeded');
         bucket.faults = {};
         const expected = ['trainer-0 StorageFailed', 'trainer-1 Internal', 'trainer-2 BucketUnavailable'];
         assert.deepEqual(faults.map(({ node, code }) => `${node} ${code}`).sort(), expected);
