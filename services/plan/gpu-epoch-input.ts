@@ -12,6 +12,8 @@ export interface EpochInput {
   readonly missShare: number;
   /** The bytes that all trainers read from the shared store in an epoch. */
   readonly fetchedBytes: number;
+  /** The bytes that they read from it once, to fill their disks. */
+  readonly filledBytes: number;
   /** The seconds that each part of an epoch would take alone. */
   readonly seconds: Readonly<Record<'download' | 'decoding' | 'recomputation' | 'cache', number>>;
   /** The time to fill the trainers' disks, once for all stages that read these rows. */
@@ -41,10 +43,12 @@ export function epochInput(
     cache: transferSeconds(fetched, featureStoreOf(prepared), group),
   });
   const fetchedBytes = Math.min(storedShare, 1 - diskShare) * epochBytes;
-  const filling = secondsFor((onlyOnDisk * bytes) / epochBytes, (diskShare - onlyOnDisk) * bytes);
+  const filledBytes = isReused ? 0 : (diskShare - onlyOnDisk) * bytes;
+  const filling = secondsFor((onlyOnDisk * bytes) / epochBytes, filledBytes);
   return {
     missShare,
     fetchedBytes,
+    filledBytes,
     seconds: secondsFor(missShare, fetchedBytes, viewSeconds),
     fillSeconds: isReused ? 0 : Math.max(...Object.values(filling)),
   };

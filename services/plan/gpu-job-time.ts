@@ -51,6 +51,11 @@ export interface GpuJobTime<Stage extends GpuStageTime = GpuStageTime> {
   readonly stages: readonly Stage[];
   /** The test and the export. */
   readonly endSeconds: number;
+  /**
+   * The read throughput that these times need from the shared store, so that the first epoch on compact copies does not wait
+   * for it. It is 0 without such an epoch, and if the store is the trainers' disk.
+   */
+  readonly storeBytesPerSecond: number;
 }
 
 /** `stepSeconds` and `exchangeSeconds` are those of all GPUs, up to one per shard. */
@@ -67,6 +72,8 @@ export interface GpuStageTime extends StepTime {
   /** Validating one epoch. Its state is stored in the background. */
   readonly epochEndSeconds: number;
   readonly input: EpochInput;
+  /** The time in which trainers can fetch this stage's copies: during the stage before and the first epoch. 0 without copies. */
+  readonly copyFetchSeconds: number;
   readonly bottleneck: keyof EpochInput['seconds'] | 'training';
   /** The CPU cores that keep one GPU busy, including one for the compute thread. */
   readonly cores: number;
@@ -92,8 +99,13 @@ export function gpuJobTime(prepared: PreparedJob, group: GpuGroup): GpuJobTime {
   const testSeconds = evaluationSeconds(prepared, stageModels.length - 1, { ...group, samples: plan.samples.test });
   const timeOn = (gpus: number): GpuJobTime => {
     // The trainers get the weights one after another, and each starts to extract features when it has them.
-    const startSeconds = fixedSeconds + ((gpus + 1) / 2) * (jobCosts.startSecondsPerTrainer + sendSeconds);
+    const weightsSeconds = ((gpus + 1) / 2) * (jobCosts.startSecondsPerTrainer + sendSeconds);
+    const startSeconds = fixedSeconds + weightsSeconds;
     const stages = stageModels.map((timeOf) => timeOf(gpus));
+    // Trainers also fetch copies while they wait for the weights, if those exist by then.
+    const streaming = stages.find(({ copyFetchSeconds }) => copyFetchSeconds > 0);
+    const copyBytes = streaming ? streaming.input.filledBytes + streaming.input.fetchedBytes : 0;
+    const fetchSeconds = (streaming?.copyFetchSeconds ?? 1) + (preprocessing ? weightsSeconds : 0);
     const decodingSeconds = group.work.testDecodeSeconds / decodingCores({ ...group, gpus });
     const endSeconds =
       Math.max(testSeconds, decodingSeconds) / (stages.at(-1)?.fastest.trainers ?? 1) +
@@ -109,6 +121,7 @@ export function gpuJobTime(prepared: PreparedJob, group: GpuGroup): GpuJobTime {
       passSeconds: passTimes(prepared, group.work, { ...group, gpus }, preprocessing?.pods ?? 0),
       stages,
       endSeconds,
+      storeBytesPerSecond: group.placement === 'nodes' ? copyBytes / fetchSeconds : 0,
     };
   };
   return fastest(trainersToCompare(group.gpus).map(timeOn));
@@ -148,10 +161,11 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
     // Downloads and features share a node's link.
     const epochSeconds = Math.max(gpuSeconds, decoding, download + cache);
     const stepSeconds = step.stepSeconds + (epochSeconds - trainingSeconds) / plan.stepsPerEpoch;
+    const copyFetchSeconds = plan.streamsCopies ? prefetchSeconds + epochSeconds : 0;
     const featureSeconds =
       index > 0 && features.frozenSeconds > 0
         ? share * (1 - input.missShare) * features.frozenSeconds
-        : Math.max(0, input.fillSeconds - (plan.streamsCopies ? prefetchSeconds + epochSeconds : 0));
+        : Math.max(0, input.fillSeconds - copyFetchSeconds);
     return {
       name: stage.name,
       fastest: { ...step, trainers, stepSeconds },
@@ -162,6 +176,7 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
       featureSeconds,
       epochEndSeconds,
       input,
+      copyFetchSeconds,
       bottleneck: bottleneckOf(input, trainingSeconds),
       cores: 1 + Math.ceil((decoding * decodingCores(members)) / gpuSeconds),
       seconds:

@@ -1,4 +1,4 @@
-// Trainers with disks of their own fetch the LoRA stage's compact copies while the head trains.
+// Trainers with disks of their own fetch the LoRA stage's compact copies while they start and while the head trains.
 
 import assert from 'node:assert/strict';
 import { readFileSync, statSync } from 'node:fs';
@@ -32,18 +32,20 @@ const fields = {
 function copiesOn(disk: string) {
   const level = storedLevels(path.join(disk, 'cache', featureFolder)).find(({ name }) => name === 'copies');
   const log = jsonLines(readFileSync(`${disk}.log`, 'utf8').replace(/^[^{].*\n/gm, '')) as Record<string, unknown>[];
-  const prefetch = log.find(({ msg }) => msg === 'prefetched compact copies');
+  const ready = log.findIndex(({ msg }) => msg === 'ready');
+  const fetchedIn = (lines: typeof log): number =>
+    sumOf(lines.map(({ msg, fetched }) => (msg === 'prefetched compact copies' ? Number(fetched) : 0)));
   const packs = namesIn(level?.directory ?? '').filter(isPackName);
   const writtenAt = Math.max(...packs.map((name) => statSync(path.join(level?.directory ?? '', name)).mtimeMs));
-  return { fetched: Number(prefetch?.fetched), packs: packs.length, writtenAt };
+  return { fetched: fetchedIn(log), fetchedAtStart: fetchedIn(log.slice(0, ready)), packs: packs.length, writtenAt };
 }
 
-async function run(replicas: number) {
+async function run(replicas: number, otherFields = {}) {
   let job: HostedJob | undefined;
   let disks: ReturnType<typeof copiesOn>[] = [];
   const { out, events } = await runJob(setup, {
     replicas,
-    fields,
+    fields: { ...fields, ...otherFields },
     trainers: { min: replicas, cache: { memory: '0' } },
     async disturb(started) {
       job = started;
@@ -66,5 +68,11 @@ it('the LoRA stage finds all its copies on the disks, and trains as on one train
   assert.equal(sumOf(disks.map(({ fetched }) => fetched)), clips - testClips);
   // A copy that the stage read from the shared store would have been added to the disk.
   for (const { packs, writtenAt } of disks) assert.deepEqual([packs, writtenAt < loraStart], [1, true]);
-  assert.deepEqual(outcome, (await run(1)).outcome);
+  // After preprocessing pods, the training set's copies arrive before the trainer is ready.
+  const single = await run(1, { preprocessing: { replicas: 1 } });
+  assert.deepEqual(
+    single.disks.map(({ fetchedAtStart, fetched }) => [fetchedAtStart, fetched]),
+    [[trainClips, clips - testClips]],
+  );
+  assert.deepEqual(outcome, single.outcome);
 });

@@ -225,7 +225,7 @@ export class CoordinatorProcess {
   #perform(effect: Effect): void {
     switch (effect.kind) {
       case 'welcome':
-        this.sessions.send(effect.to, { welcome: welcomeMessage(this.state, 'nats://sim') });
+        this.sessions.send(effect.to, { welcome: welcomeMessage(this.state, effect.to, 'nats://sim') });
         return;
       case 'release':
         this.#liveness.forget(effect.to);

@@ -108,6 +108,12 @@ export function videoPlanTable(results: readonly VideoPlanResult[]): string {
       ['Startup, test and export', ...times((one) => one.startSeconds + one.endSeconds), '', ''],
       ['**Whole job**', ...times((one) => one.seconds), '', ''],
       ['**GPU hours**', ...results.map(({ gpuHours }) => gpuHours.toFixed(1)), '', ''],
+      [
+        'Read throughput needed from the workspace',
+        ...results.map((one) => `${Math.ceil(one.storeBytesPerSecond / 1e6)} MB/s`),
+        '',
+        '',
+      ],
     ],
   );
 }

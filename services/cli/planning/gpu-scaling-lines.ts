@@ -70,6 +70,7 @@ function tableLines(scaling: GpuScaling, placement: Placement): string[] {
     row('    pods without GPUs', ({ configured }) => configured.preprocessing?.pods ?? 0),
     row('    core hours', ({ configured }) => hoursText(configured.preprocessing?.coreHours ?? 0)),
   ];
+  const storeRow = row('  MB/s the store needs', ({ configured }) => Math.ceil(configured.storeBytesPerSecond / 1e6));
   const advisedRows = [
     timeRow('as advised', ({ advised }) => advised.seconds),
     row('  data.shards', ({ advised }) => advised.shards),
@@ -87,6 +88,7 @@ function tableLines(scaling: GpuScaling, placement: Placement): string[] {
       .filter((part) => estimates.some(({ configured }) => configured.passSeconds[part] > 0))
       .map((part) => timeRow(`    ${passParts[part].name} alone`, ({ configured }) => configured.passSeconds[part])),
     ...stageRows,
+    ...(estimates.some(({ configured }) => configured.storeBytesPerSecond > 0) ? [storeRow] : []),
     ...(estimates.some(({ advised, configured }) => advised.seconds < configured.seconds) ? advisedRows : []),
   ];
 }

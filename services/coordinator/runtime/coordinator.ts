@@ -294,7 +294,7 @@ export class Coordinator {
     const { sessions, natsUrl } = this.#ports;
     switch (effect.kind) {
       case 'welcome':
-        sessions.send(effect.to, { welcome: welcomeMessage(this.#state, natsUrl) });
+        sessions.send(effect.to, { welcome: welcomeMessage(this.#state, effect.to, natsUrl) });
         return;
       case 'release':
         this.#liveness.forget(effect.to);

@@ -34,8 +34,8 @@ export type SharedRoom = 'job' | 'stage' | 'none';
 export type Tier = 'memory' | 'disk' | 'shared';
 
 export interface PrefetchControl {
-  readonly signal: AbortSignal;
-  /** Is awaited between two batches, with the duration of the first. */
+  readonly signal?: AbortSignal;
+  /** Is awaited between two batches, with the duration of the first. Its rejection also ends the prefetch. */
   pause(milliseconds: number): Promise<void>;
 }
 
@@ -157,7 +157,7 @@ export class FeatureStore {
   async prefetch(level: Level, refs: readonly SampleRef[], { signal, pause }: PrefetchControl) {
     const { local, shared } = this.#parts;
     if (!local || !shared || !this.hasOwnDisk) return { fetched: 0, isComplete: true };
-    signal.throwIfAborted();
+    signal?.throwIfAborted();
     const stored = refs.flatMap((ref) => {
       const location = shared.indexOf(level).find(this.keyOf(ref));
       return location ? [{ ref, location }] : [];
@@ -171,7 +171,7 @@ export class FeatureStore {
       .map(({ ref }) => ref);
     for (const left = [...wanted]; left.length > 0; ) {
       await this.#yieldToReads();
-      signal.throwIfAborted();
+      signal?.throwIfAborted();
       const started = performance.now();
       await this.copySome(level, takeBatch(level, left).filter(isAdmitted));
       if (left.length > 0) await pause(performance.now() - started);

@@ -5,7 +5,7 @@ import { constants } from 'node:os';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { observeEngine } from '../engine/create-engine.ts';
 import { loadWithKoffi } from '../engine/tensorflow/library.ts';
-import { fetchJob } from '../train/stage/job-context.ts';
+import { fetchJob, withWeights } from '../train/stage/job-context.ts';
 import { reportActivity } from '../watchdog/report-activity.ts';
 import { activityDescriptor, type TrialReply, type TrialRequest } from './trial-process.ts';
 import { tryJob } from './try-job.ts';
@@ -14,7 +14,8 @@ async function run({ welcome, files, cacheDirectory, block, mode }: TrialRequest
   const fetchFile = async (digest: string): Promise<string> => files.get(digest) as string;
   const blobs = { fetchFile, fetch: async (digest: string) => readFile(await fetchFile(digest)) };
   try {
-    const context = await fetchJob(blobs, welcome, { cacheDirectory, log: { warn: () => undefined } });
+    const log = { warn: () => undefined };
+    const context = await withWeights(await fetchJob(blobs, welcome), { link: blobs, welcome, cacheDirectory, log });
     // A received array may start at any offset, but token IDs are read as 32-bit values.
     return { trial: await tryJob(context, mode, async () => ({ ...block, input: new Uint8Array(block.input) })) };
   } catch (thrown) {

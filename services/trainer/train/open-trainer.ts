@@ -19,7 +19,7 @@ import type { CommsLink } from '../comms/comms-link.ts';
 import { agreeOnCompileMode } from '../compile-check/agree-on-mode.ts';
 import { openSamples } from '../data/open-samples.ts';
 import type { UnreadableSample } from '../data/row-source.ts';
-import { type IsSkipped, SkippedSamples, withoutSkipped } from '../data/skipped-samples.ts';
+import { SkippedSamples, withoutSkipped } from '../data/skipped-samples.ts';
 import { uncheckedSamples } from '../data/unchecked-samples.ts';
 import { observeEngine } from '../engine/create-engine.ts';
 import type { EngineClass } from '../engine/engine.ts';
@@ -28,8 +28,8 @@ import { jobWorkload } from './job-workload.ts';
 import { checkGpuMemory } from './probe/memory-check.ts';
 import { runProbe } from './probe/probe.ts';
 import { checkRuntime } from './probe/runtime-check.ts';
-import { copyPrefetch } from './stage/copy-prefetch.ts';
-import { fetchJob, type JobContext } from './stage/job-context.ts';
+import { copyPrefetch, type PrefetchOptions, prefetchWhileStarting } from './stage/copy-prefetch.ts';
+import { fetchJob, type JobDescription, withWeights } from './stage/job-context.ts';
 import { type LoadedModel, openJobEngine, openJobLoader } from './stage/load-job-model.ts';
 import { stageFeatures } from './stage/stage-features.ts';
 import { createStages } from './stage/stage-runtime.ts';
@@ -55,19 +55,24 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   link.board.enter('loading');
   const welcome = await link.welcome();
   const dataRoot = options.dataFolder || welcome.dataRoot;
-  const context = await fetchJob(link, { ...welcome, dataRoot }, options);
-  if (context.job.bucket) link.retryBucketFor(context.job.bucket.retrySeconds);
+  const description = await fetchJob(link, { ...welcome, dataRoot });
+  const { job } = description;
+  if (job.bucket) link.retryBucketFor(job.bucket.retrySeconds);
   const servedRoot = welcome.dataRoot;
-  const { requestDownloads, cacheBytes } = await openSamples({ ...options, context, servedRoot, link });
+  const { requestDownloads, cacheBytes } = await openSamples({ ...options, context: description, servedRoot, link });
   const skipped = new SkippedSamples();
-  const hasCopies = hasRemoteData(context.job) && context.job.stages.some(({ readsCopies }) => readsCopies);
+  const hasCopies = hasRemoteData(job) && job.stages.some(({ readsCopies }) => readsCopies);
   const unchecked = uncheckedSamples((bad) => reportBadSamples(bad, link, skipped, options.log), hasCopies);
-  const loader = await openJobLoader(context, {
+  const loader = await openJobLoader(description, {
     requestDownloads,
     lengths: new DurationCache(options.cacheDirectory),
     onBad: unchecked.onBad,
   });
-  const { compile, engine: kind, gpus } = context.job.trainers;
+  const caching = { ...options, context: description, otherBytes: cacheBytes };
+  // The trainer's origin is not known before its checks, so the copies that it fetches until then have a store of their own.
+  const endPrefetch = welcome.prefetch && prefetchWhileStarting(welcome.prefetch, openCache(link, loader, caching));
+  const context = await withWeights(description, { ...options, link, welcome });
+  const { compile, engine: kind, gpus } = job.trainers;
   const compiles = compile && hasDevice({ kind, gpus });
   const choice = compiles ? await agreeOnCompileMode({ ...options, ...loader, link, welcome, context }) : null;
   observeEngine({ ...link.board, opening: (open) => asFirstDeviceCall(link, open) });
@@ -94,15 +99,23 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   // The coordinator admits a trainer with an incomplete check only if it has the job's engine class and library versions.
   const adoptsCheck = unchecked.samples.key !== '' && welcome.checkDigests.length > 0 && hasCopies;
   const origin = originOf(adoptsCheck ? welcome.checkDigests : [probe.digest, runtimeDigest], cache);
+  await endPrefetch?.();
   unchecked.endChecks();
   const checked = { ...loaded, loadBlock: skipped.reloading(loaded.loadBlock) };
-  const { features, store, counts, prefetch } = openFeatures(link, checked, {
-    ...options,
+  const featureCache = openCache(link, checked, { ...caching, origin });
+  const { store, counts } = featureCache;
+  const features = stageFeatures({
+    ...checked,
     context,
-    origin,
-    otherBytes: cacheBytes,
+    engineClass,
+    store,
+    counts,
+    log,
+    board: link.board,
+    wait: link.interruptible,
     isSkipped: skipped.has,
     isUnchecked: unchecked.samples.has,
+    presign: loader.reader.opensFiles && hasRemoteData(job) ? link.presign : undefined,
   });
   const stages = createStages({ context, model, link, features, log });
   const { digest: probeDigest, stageDigests: stageProbeDigests } = probe;
@@ -111,7 +124,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const checks = { probeDigest, stageProbeDigests: [...stageProbeDigests], runtimeDigest };
   link.send({ ready: { ...checks, engineClass, uncheckedSamples: unchecked.samples.key, metricsPort } });
   const { graphDigest, weightsDigests, manifestDigest } = welcome;
-  const rules = jobSettingsDigest(context.job, loaded.reader.key);
+  const rules = jobSettingsDigest(job, loaded.reader.key);
   const jobKey = { rules, graphDigest, weightsDigests, manifestDigest, program: stageProbeDigests[0] };
   const baselines = baselineCache({ cacheDirectory, findings: cache, ofJob: jobKey });
   return {
@@ -131,7 +144,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
       counts,
       collective,
       baselines,
-      prefetch,
+      prefetch: copyPrefetch(featureCache),
     }),
     collective,
     stateCollective,
@@ -171,28 +184,18 @@ function reportBadSamples(
   link.send({ badSamples: { samples: bad.map(({ set, ...sample }) => ({ split: set, ...sample })) } });
 }
 
-function openFeatures(
+function openCache(
   link: CommsLink,
-  loaded: LoadedModel,
-  options: TrainerOptions &
-    Pick<StoreOptions, 'origin' | 'otherBytes'> &
-    Record<'isSkipped' | 'isUnchecked', IsSkipped> & { readonly context: JobContext },
-) {
-  const { context, featureBytes, hasCoordinatorCache, isSkipped, isUnchecked, log } = options;
+  { reader, loadBlock }: Pick<LoadedModel, 'reader' | 'loadBlock'>,
+  options: TrainerOptions & Pick<StoreOptions, 'origin' | 'otherBytes'> & { readonly context: JobDescription },
+): PrefetchOptions {
+  const { context, featureBytes, hasCoordinatorCache, log } = options;
   const served = hasCoordinatorCache && context.sharedFolder === undefined ? undefined : link.features;
   const counts = noFeatureCounts();
   const onProblem = (message: string): void => link.send({ cacheProblem: { message } });
-  const copyKey = extractsFromCopies(context.job) ? loaded.reader.copies?.key : undefined;
+  const copyKey = extractsFromCopies(context.job) ? reader.copies?.key : undefined;
   const store = openFeatureStore({ ...options, memoryBytes: featureBytes, copyKey, counts, served, onProblem });
-  const [{ engineClass }, { board, interruptible: wait }] = [loaded.engine, link];
-  const presign = loaded.reader.opensFiles && hasRemoteData(context.job) ? link.presign : undefined;
-  const samples = { isSkipped, isUnchecked, presign };
-  return {
-    store,
-    counts,
-    prefetch: copyPrefetch({ ...loaded, context, store, counts, board, blockSize: blockSizeOf(context.graph), log }),
-    features: stageFeatures({ ...loaded, context, engineClass, store, counts, board, wait, ...samples, log }),
-  };
+  return { reader, loadBlock, context, store, counts, board: link.board, blockSize: blockSizeOf(context.graph), log };
 }
 
 /**

@@ -1,6 +1,7 @@
 // Original file: thaw/v1/session.proto
 
 import type { CompileChoice as _thaw_v1_CompileChoice, CompileChoice__Output as _thaw_v1_CompileChoice__Output } from '../../thaw/v1/CompileChoice.ts';
+import type { Prefetch as _thaw_v1_Prefetch, Prefetch__Output as _thaw_v1_Prefetch__Output } from '../../thaw/v1/Prefetch.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Welcome {
@@ -20,7 +21,9 @@ export interface Welcome {
   'compilation'?: (_thaw_v1_CompileChoice | null);
   'checkDigests'?: (string)[];
   'inheritedCpuFeatures'?: (string);
+  'prefetch'?: (_thaw_v1_Prefetch | null);
   '_compilation'?: "compilation";
+  '_prefetch'?: "prefetch";
 }
 
 export interface Welcome__Output {
@@ -40,5 +43,7 @@ export interface Welcome__Output {
   'compilation'?: (_thaw_v1_CompileChoice__Output | null);
   'checkDigests': (string)[];
   'inheritedCpuFeatures': (string);
+  'prefetch'?: (_thaw_v1_Prefetch__Output | null);
   '_compilation'?: "compilation";
+  '_prefetch'?: "prefetch";
 }

@@ -21,19 +21,19 @@ type MembershipState = SizedState &
 export function chosenMembers(state: MembershipState): readonly Member[] {
   const training = readyMembers(state).filter((member) => isTraining(state, member));
   // While training stops, members stay until their state is stored, and no trainer joins.
-  if (state.stopping !== null) return sorted(training);
+  if (state.stopping !== null) return sortedByIncarnation(training);
   const staying = stayingMembers(state);
   const wanted = mayJoin(state) ? wantedMembers(state) : staying;
   const isStateRetained =
     state.directive === null || isPassDue(state) || staying.some((member) => holdsAllStates(state, member));
   // Members that leave stay until others have taken over the state from them.
   const leaving = training.filter((member) => member.leaving !== undefined && holdsState(state, member));
-  return sorted(isStateRetained ? wanted : [...leaving, ...wanted].slice(0, state.plan.shards));
+  return sortedByIncarnation(isStateRetained ? wanted : [...leaving, ...wanted].slice(0, state.plan.shards));
 }
 
 /** The members that will train once all new ones are prepared, sorted by incarnation. */
 export function wantedMembers(state: MembershipState): readonly Member[] {
-  return sorted([...stayingMembers(state), ...joiningMembers(state)]);
+  return sortedByIncarnation([...stayingMembers(state), ...joiningMembers(state)]);
 }
 
 function stayingMembers(state: MembershipState): readonly Member[] {
@@ -166,6 +166,6 @@ export function isGeneration({ generation }: Pick<JobState, 'generation'>, membe
   return generation?.members.length === members.length && members.every((member) => isTraining({ generation }, member));
 }
 
-function sorted(members: readonly Member[]): readonly Member[] {
+export function sortedByIncarnation(members: readonly Member[]): readonly Member[] {
   return [...members].sort((a, b) => (a.incarnation < b.incarnation ? -1 : 1));
 }

@@ -38,7 +38,7 @@ it('the first successful compilation check is sent to all waiting trainers, and 
     effects,
     [0, 1, 2].map((index) => ({ kind: 'welcome', to: incarnationOf(index) })),
   );
-  assert.deepEqual([welcomeMessage(play.state, '').compilation, logged(play, 'compileChecked').length], [fused, 1]);
+  assert.deepEqual([welcomeMessage(play.state, '', '').compilation, logged(play, 'compileChecked').length], [fused, 1]);
 });
 
 /** One trainer for each letter, which names its node. A trainer with `-` has not connected yet. */

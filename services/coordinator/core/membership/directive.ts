@@ -9,7 +9,7 @@ import { bestEpochMessage } from '../state/best-epoch.ts';
 import type { Decision } from '../state/events.ts';
 import { rankedNames } from '../state/ranking.ts';
 import type { DirectiveState, JobState, Work } from '../state/state.ts';
-import { prefetchMessage } from './prefetch.ts';
+import { directedPrefetch } from './prefetch.ts';
 import { stateTransferMessage } from './state-transfer.ts';
 
 /** Replaces the current directive. Results of the former one are dropped, and so is a sync point that halts it. */
@@ -24,7 +24,7 @@ export function issueDirective(state: JobState, work: Work): Decision {
 
 /** Builds the directive message for one trainer, or null if it has no work. */
 export function directiveFor(state: JobState, incarnation: string): Directive | null {
-  const prefetch = prefetchMessage(state, incarnation);
+  const prefetch = directedPrefetch(state, incarnation);
   const directed = directedMembers(state).includes(incarnation) && directiveMessage(state);
   if (directed) return { ...directed, ...prefetch };
   const { preparation, idle, term } = state;

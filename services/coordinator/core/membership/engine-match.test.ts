@@ -39,7 +39,7 @@ it('a trainer with other library versions is accepted if its numerical results a
 
 it('a GPU job that recorded CPU features accepts a trainer with others, and passes its own on for the cache keys', () => {
   const onGpu = (cpuFeatures: string) => withClass({ device: 'GPU', gpu: 'A100', cpuFeatures });
-  const inherited = ({ state }: JobDriver) => welcomeMessage(state, '').inheritedCpuFeatures;
+  const inherited = ({ state }: JobDriver) => welcomeMessage(state, '', '').inheritedCpuFeatures;
   const play = abandoned({}, onGpu('avx2'));
   assert.deepEqual([joins(play, 1, onGpu('')), joins(play, 2, { ...onGpu(''), probeDigest: 'other' })], [true, false]);
   assert.deepEqual([play.state.engineChange, inherited(play)], [undefined, 'avx2']);

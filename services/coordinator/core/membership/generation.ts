@@ -5,30 +5,35 @@ import type { Generation, Member } from '../state/member.ts';
 import type { JobState } from '../state/state.ts';
 import { assignShards } from './assignment.ts';
 
-/** Forms the next generation from these members, moving as few shards as possible from their current or planned owners. */
+/** Forms the next generation from these members. */
 export function formGeneration(
   { isUnbalanced: _, ...state }: JobState,
   members: readonly Member[],
   firstStep: number,
 ): JobState {
-  const before = state.generation;
-  const base = state.prefetch ?? before;
+  const number = (state.generation?.number ?? 0) + 1;
+  return { ...state, generation: { number, ...assignOwners(state, members), firstStep } };
+}
+
+/** Gives the shards to these members, and moves as few as possible from their current or planned owners. */
+export function assignOwners(
+  { prefetch, generation, plan }: JobState,
+  members: readonly Pick<Member, 'incarnation' | 'name' | 'node' | 'slowdown'>[],
+): Pick<Generation, 'members' | 'shardOwners'> {
+  const base = prefetch ?? generation;
   const previousOwners = base?.shardOwners.map((owner) => base.members[owner]?.incarnation ?? '') ?? null;
   const incarnations = members.map(({ incarnation }) => incarnation);
   // In the extraction pass there may be more members than shards.
   const owners = assignShards(
     previousOwners,
-    incarnations.slice(0, state.plan.shards),
-    state.plan.shards,
+    incarnations.slice(0, plan.shards),
+    plan.shards,
     members.map(({ slowdown = 1 }) => slowdown),
   );
-  const generation: Generation = {
-    number: (before?.number ?? 0) + 1,
+  return {
     members: members.map(({ incarnation, name, node }) => ({ incarnation, name, ...(node && { node }) })),
     shardOwners: owners.map((owner) => incarnations.indexOf(owner)),
-    firstStep,
   };
-  return { ...state, generation };
 }
 
 /** Logs a generation once it trains. One that was replaced before it trained is not logged. */

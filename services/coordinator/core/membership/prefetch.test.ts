@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
+import { aHello, aPlan, aReady, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { membersOf } from '../../testing/driver-actions.ts';
 import { directiveFor } from './directive.ts';
+import { welcomeMessage } from './welcome.ts';
 
 const trainers = [0, 1, 2].map(incarnationOf);
 
@@ -50,6 +51,35 @@ it("the others keep their planned shards and divide a lost trainer's", () => {
   const now = prefetches(play)[1]?.shardOwners as number[];
   assert.ok(before?.every((owner, shard) => (owner === 2 ? now[shard] !== 2 : now[shard] === owner)));
   assert.ok(Number(play.state.idle?.revision) > revision);
+});
+
+it('trainers that start one after another are welcomed with the shards that they will own', () => {
+  const stages = [aStage({ shards: 2 }), aStage({ name: 'lora', streamsCopies: true })];
+  const play = new JobDriver(aPlan({ replicas: 3, shards: 9, stages, stageSeconds: [[10, 20, 30]] }));
+  play.dispatch({ kind: 'started' });
+  const shardsOf = (rank = -1, owners: readonly number[] = []) => [...owners.keys()].filter((i) => owners[i] === rank);
+  const welcomed = new Map<number, number[]>();
+  for (const i of [2, 0, 1]) {
+    play.dispatch({ kind: 'hello', hello: aHello(i) });
+    const { prefetch } = welcomeMessage(play.state, incarnationOf(i), '');
+    welcomed.set(i, shardsOf(prefetch?.rank, prefetch?.shardOwners));
+  }
+  for (const from of trainers) play.dispatch({ kind: 'ready', from, ready: aReady() });
+  enterLora(play);
+  for (const [i, shards] of welcomed) assert.deepEqual(shards, shardsOf(i, play.state.generation?.shardOwners));
+});
+
+it('the shards of a replica that has not connected when the head begins are planned for the others', () => {
+  const stages = [aStage({ shards: 2 }), aStage({ name: 'lora', streamsCopies: true })];
+  const play = new JobDriver(aPlan({ replicas: 3, shards: 8, stages })).gather(2);
+  assert.equal(play.state.prefetch?.members.length, 3);
+  play.dispatch({ kind: 'scale', replicas: 2 });
+  play.dispatch({ kind: 'scale', replicas: 3 });
+  assert.notEqual(play.state.directive, null);
+  assert.deepEqual(
+    play.state.prefetch?.members.map(({ incarnation }) => incarnation),
+    trainers.slice(0, 2),
+  );
 });
 
 it('nothing is prefetched for a stage that does not stream copies', () => {

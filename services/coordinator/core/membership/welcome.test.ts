@@ -8,7 +8,7 @@ test('an admitted trainer is told where to find the job, model graph, weights an
   const artifacts = { ...plan.artifacts, sharedFolder: '/shared', previousGraph: 'sha256:old' };
   const { state } = new JobDriver({ ...plan, artifacts });
   const { graph, job, manifest, weights, dataRoot } = artifacts;
-  assert.deepEqual(welcomeMessage(state, 'nats://here'), {
+  assert.deepEqual(welcomeMessage(state, '', 'nats://here'), {
     uid: '01TEST',
     name: 'digits',
     term: 1,

@@ -2,8 +2,10 @@
 
 import type { Welcome } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { JobState } from '../state/state.ts';
+import { prefetchMessage } from './prefetch.ts';
 
-export function welcomeMessage({ uid, term, runToken, plan, compilation, engine }: JobState, natsUrl: string): Welcome {
+export function welcomeMessage(state: JobState, incarnation: string, natsUrl: string): Welcome {
+  const { uid, term, runToken, plan, compilation, engine } = state;
   const { artifacts } = plan;
   const { gpu, cpuFeatures } = engine?.engineClass ?? {};
   return {
@@ -23,5 +25,6 @@ export function welcomeMessage({ uid, term, runToken, plan, compilation, engine 
     sharedFolder: artifacts.sharedFolder ?? '',
     stageGpuBytes: [...(plan.stageGpuBytes ?? [])],
     ...(compilation && { compilation: { ...compilation, rejected: [...compilation.rejected] } }),
+    ...prefetchMessage(state, incarnation),
   };
 }

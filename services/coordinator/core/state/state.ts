@@ -77,7 +77,7 @@ export interface JobState {
   readonly preparation: Preparation | null;
   /** The directive of the idle trainers, by incarnation. Absent if there are none. */
   readonly idle?: { readonly revision: number; readonly members: readonly string[]; readonly reason: string };
-  /** The planned shard owners of a stage that streams compact copies, until its trainers have joined it. */
+  /** The planned shard owners of a stage that streams compact copies, until its trainers have joined it. Some may still be starting. */
   readonly prefetch?: { readonly stage: number } & Pick<Generation, 'members' | 'shardOwners'>;
   /** The latest group size that was chosen by measurement. */
   readonly groupSize?: GroupSize;

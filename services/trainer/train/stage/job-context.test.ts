@@ -13,7 +13,7 @@ import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import { randomWeights, smallGraph } from '../../testing/small-model.ts';
-import { fetchJob, programOptions } from './job-context.ts';
+import { fetchJob, programOptions, withWeights } from './job-context.ts';
 
 const graph = smallGraph();
 const loss = { kind: 'crossEntropy' };
@@ -60,7 +60,7 @@ async function fetched(context: TestContext, more: Weights, changes: Partial<Wel
     stageGpuBytes: [],
     ...changes,
   } as Welcome__Output;
-  return fetchJob(link, welcome, { log: { warn: () => undefined }, cacheDirectory });
+  return withWeights(await fetchJob(link, welcome), { link, welcome, log: { warn: () => undefined }, cacheDirectory });
 }
 
 const filled = (value: number, length: number): Tensor => ({

@@ -9,7 +9,7 @@ import { gpuLoader, loaderPool } from '../../data/loader-pool.ts';
 import { createRowSource, type RowSourceOptions } from '../../data/row-source.ts';
 import { createEngine } from '../../engine/create-engine.ts';
 import type { Engine, EngineModel } from '../../engine/engine.ts';
-import type { JobContext } from './job-context.ts';
+import type { JobContext, JobDescription } from './job-context.ts';
 
 export interface LoadedModel {
   readonly engine: Engine;
@@ -43,7 +43,7 @@ export async function openJobEngine(
 }
 
 export async function openJobLoader(
-  { job, graph, manifest, dataRoot }: JobContext,
+  { job, graph, manifest, dataRoot }: JobDescription,
   { lengths, ...samples }: SampleOptions,
 ): Promise<Omit<LoadedModel, 'engine' | 'model'>> {
   const modality = modalityOf(job.task);

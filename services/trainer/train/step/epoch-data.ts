@@ -132,7 +132,7 @@ function validationRefs({ context, runtime, generation, rank }: FillWork, sample
 }
 
 export function validationRefsOf(
-  context: JobContext,
+  context: Pick<JobContext, 'job' | 'graph' | 'manifest'>,
   { rank, shardOwners }: { readonly rank: number; readonly shardOwners: readonly number[] },
   samplesMax?: number,
 ): SampleRef[] {
