@@ -13,6 +13,7 @@ import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Content } from '../modality.ts';
 import { expandInput, firstErrorOf, firstVideoFd } from './ffmpeg-cli.ts';
+import { guardMemory } from './memory-guard.ts';
 
 export interface DecodingLimits {
   /** CPU time limit per run. On a busy machine, wall-clock time does not reflect the cost of a file. */
@@ -184,6 +185,7 @@ export class DecodingShell {
       hasTimedOut = true;
       this.end();
     }, seconds * 1000);
+    const endGuard = guardMemory(this.#shell.pid, this.#limits.memoryBytes * ordinaryMemoryShare);
     try {
       const status = await new Promise<number | null>((resolve) => {
         this.#onExit = resolve;
@@ -194,6 +196,7 @@ export class DecodingShell {
       throw hasTimedOut ? new DecoderLimitExceeded(`the decoder timed out after ${seconds} s`) : shellExited();
     } finally {
       clearTimeout(timer);
+      endGuard();
       this.#hold(false);
     }
   }
@@ -210,7 +213,7 @@ export class DecodingShell {
   }
 
   /**
-   * The kernel kills a decoder if memory runs out. That is the video's fault only if it recurs although an ordinary decoder
+   * guardMemory() or the kernel kills a decoder if memory runs out. That is the video's fault only if it recurs although an ordinary decoder
    * would fit: blaming the machine for one huge video would remove every trainer that takes it over.
    */
   async #requireFreeMemory(): Promise<void> {
