@@ -6,6 +6,7 @@ import { networkEnvironment } from '@thaw/common/network/network-environment.ts'
 import { allCommands } from './program/all-commands.ts';
 import { failed } from './program/exit-status.ts';
 import { processWorld } from './program/process-world.ts';
+import { watchRedirection } from './program/redirected-output.ts';
 import { runCommandLine } from './program/run-command-line.ts';
 import { watchProcess } from './program/watch-process.ts';
 
@@ -13,10 +14,13 @@ const { world, status } = processWorld(process, process.env);
 configureNetwork(networkEnvironment(process.env));
 watchProcess(process, world);
 const program = allCommands(world);
+const markRedirection = watchRedirection(process.stdout.fd, process.argv);
 
 process.exitCode = failed; // until the command has finished
-runCommandLine(world, program, process.argv).finally(() => {
-  // Give piped output time to flush, but do not let a library's open handle keep the process alive.
-  process.exitCode = status();
-  setTimeout(() => process.exit(), 1000).unref();
-});
+runCommandLine(world, program, process.argv)
+  .then(markRedirection)
+  .finally(() => {
+    // Give piped output time to flush, but do not let a library's open handle keep the process alive.
+    process.exitCode = status();
+    setTimeout(() => process.exit(), 1000).unref();
+  });

@@ -81,6 +81,17 @@ for (const [line, written] of writers) {
   });
 }
 
+it('text that a shell redirects into the dataset leaves it unchanged, also from several commands', async () => {
+  const program = fileURLToPath(new URL('../../../thaw', import.meta.url));
+  const script = `
+    for class in circle square; do "$0" predict out/tiny $class; done > labels.txt
+    "$0" evaluate out/tiny . > circle/scores.csv
+    "$0" plan job.yaml --json > plan.json`;
+  const { status, stderr } = spawnSync('sh', ['-ec', script, program], { cwd, encoding: 'utf8' });
+  assert.equal(status, 0, stderr);
+  assert.deepEqual(await dataset(), original);
+});
+
 it('the files of the commands that need a registry or a GPU leave the dataset unchanged', async () => {
   const image = { repository: 'registry/thaw', digest: 'sha256:0' };
   await writeOverlay(path.join(cwd, 'overlay'), folder, { thaw: image, 'thaw-trainer': image });

@@ -56,9 +56,14 @@ export async function markOutputs(folder: string, marks: readonly OutputMark[]):
   await appendFile(file, added.join('')).catch(failStorage(file, 'marking the outputs'));
 }
 
-/** Marks a finished table or annotation file for as long as it is not edited. Throws StorageFailed. */
-export async function markLabelFile(file: string): Promise<void> {
+/** Marks a finished file for as long as it is not edited. Throws StorageFailed. */
+export async function markUnedited(file: string, kind: OutputKind): Promise<void> {
+  await markOutputs(path.dirname(file), [{ kind, name: path.basename(file), sha256: await digestOfFile(file) }]);
+}
+
+/** The SHA-256 of a file, or of its first `bytes`. */
+export async function digestOfFile(file: string, bytes = Number.POSITIVE_INFINITY): Promise<string> {
   const hash = createHash('sha256');
-  for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer);
-  await markOutputs(path.dirname(file), [{ kind: 'labelFile', name: path.basename(file), sha256: hash.digest('hex') }]);
+  for await (const chunk of createReadStream(file, { end: bytes - 1 })) hash.update(chunk as Buffer);
+  return hash.digest('hex');
 }

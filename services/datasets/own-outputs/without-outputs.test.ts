@@ -5,7 +5,7 @@ import { it, type TestContext } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { DataPath } from '../formats/data-path.ts';
 import { filesBelow } from '../formats/shared/find-file.ts';
-import { markLabelFile, markOutputs, type OutputKind } from './output-marks.ts';
+import { markOutputs, markUnedited, type OutputKind } from './output-marks.ts';
 
 type Files = Record<string, string>;
 const classes = { 'cat/a.png': '', 'dog/b.png': '' };
@@ -85,7 +85,7 @@ it('drawings in a folder of samples are left out one by one, also in the search 
 
 it('a marked table belongs to the user once it is edited', async (context) => {
   const root = await aFolder(context, { ...classes, 'labels.csv': 'path,label\ncat/a.png,dog\n' });
-  await markLabelFile(path.join(root, 'labels.csv'));
+  await markUnedited(path.join(root, 'labels.csv'), 'labelFile');
   assert.ok(!(await listed(root)).files.includes('labels.csv'));
   await writeFiles(root, { 'labels.csv': 'path,label\ncat/a.png,cat\n' });
   assert.ok((await listed(root)).files.includes('labels.csv'));

@@ -9,7 +9,7 @@ import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { temporaryName, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import type { LabelWriter, ModelLabelInfo, SuggestedSample } from '@thaw/datasets/formats/label-writer.ts';
 import { isTar } from '@thaw/datasets/formats/tars/tar-names.ts';
-import { markLabelFile, markOutputs } from '@thaw/datasets/own-outputs/output-marks.ts';
+import { markOutputs, markUnedited } from '@thaw/datasets/own-outputs/output-marks.ts';
 import { isMountedPath, mountedAddress } from '@thaw/datasets/storage/mounts.ts';
 import { splitPair } from '@thaw/tasks/modalities/texts/question-text.ts';
 import { readOriginalText } from '@thaw/tasks/modalities/texts/read-text.ts';
@@ -55,7 +55,7 @@ export async function writeLabels(
   if (writer.extension !== undefined) {
     for (const { content } of written) {
       await writeFileAtomic(destination, await content, doing);
-      await markLabelFile(destination);
+      await markUnedited(destination, 'labelFile');
     }
     return;
   }

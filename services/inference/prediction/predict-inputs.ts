@@ -3,13 +3,10 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { fileSize } from '@thaw/common/system/path-exists.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { csvLines } from '@thaw/common/text/csv-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { markLabelFile } from '@thaw/datasets/own-outputs/output-marks.ts';
-import { signedFile, signedKind } from '@thaw/datasets/own-outputs/output-signatures.ts';
-import { disk } from '@thaw/datasets/storage/disk.ts';
+import { markOutputFile } from '@thaw/datasets/own-outputs/mark-file.ts';
 import type { Modality } from '@thaw/tasks/modalities/modality.ts';
 import { readText } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { inferenceCommand, labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
@@ -172,12 +169,8 @@ function writeCsv(output: OutputFile, journal: ResultJournal<SavedPrediction>): 
   return output.write({ name: output.name, chunks: predictionsCsv(() => csvRows(journal, cellsOf), output.folder) });
 }
 
-/** Marks a local table that has no signature, such as that of a regression, which looks like a user's labels. */
 async function markTable({ folder, name, partial }: OutputFile): Promise<void> {
-  if (folder === null || partial.shown === null) return;
-  const file = path.join(folder, name);
-  if (!(await fileSize(file))) return;
-  if (!signedFile.test(name) || (await signedKind(disk, file)) === null) await markLabelFile(file);
+  if (folder !== null && partial.shown !== null) await markOutputFile(path.join(folder, name), 'labelFile');
 }
 
 /** A part also stores its `errors`, because a pod's log may be gone when its output is read. */
