@@ -14,8 +14,13 @@ import { cacheDirectory } from '../../../services/setup/locations.mjs';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { type Workload, writeWorkload } from '../workloads.ts';
 
-/** Returns the largest relative error of any feature, loss or gradient. */
-export async function deviationOf(test: TestContext, workload: Workload, mode: CompileMode): Promise<Deviation> {
+/** Returns the largest relative error of any feature, loss or gradient. `offset` selects other samples. */
+export async function deviationOf(
+  test: TestContext,
+  workload: Workload,
+  mode: CompileMode,
+  offset = 0,
+): Promise<Deviation> {
   process.env.THAW_TEST_DEVICE_PATH = '1';
   const baseDir = await temporaryFolder(test);
   await writeWorkload(baseDir, { ...workload, trainers: { gpus: 0 } });
@@ -33,7 +38,10 @@ export async function deviationOf(test: TestContext, workload: Workload, mode: C
   };
   const quantitiesIn = async (compileMode: CompileMode) => {
     const { model, loadBlock } = await loadJobModel(context, { onBad: () => undefined }, compileMode);
-    return tryStages({ context, model }, loadBlock).finally(model.dispose);
+    const { length } = prepared.manifest.sets.train.ids;
+    const shifted: typeof loadBlock = (refs) =>
+      loadBlock(refs.map((ref) => ({ ...ref, index: (ref.index + offset) % length })));
+    return tryStages({ context, model }, shifted).finally(model.dispose);
   };
   const deviation = worstDeviation(await quantitiesIn(mode), await quantitiesIn('off'), { forward: 1, gradient: 1 });
   test.diagnostic(`${deviation.name}: ${deviation.error.toPrecision(2)}`);
