@@ -13,7 +13,7 @@ import { adapterKernels } from '@thaw/graph/adapters/adapters.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
-import { checkedTestStride, defersTestSet } from '@thaw/job/remote-data.ts';
+import { checkedTestStride } from '@thaw/job/remote-data.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from './adapters/blob-store.ts';
 
@@ -33,9 +33,10 @@ export async function storeArtifacts(prepared: PreparedJob, storing: StoreOption
   const { job, graph, previousGraph, manifest, weights, dataRoot, sharedFolder, sharedBucket, plan } = prepared;
   const weightsDigests: Digest[] = [];
   for (const values of weightBlobs(graph, weights)) weightsDigests.push(await storeWeights(values, storing));
+  const testStride = checkedTestStride(job, plan.samples.test);
   return {
     ...plan,
-    ...(defersTestSet(job) && { checkedTestSamples: Math.ceil(plan.samples.test / checkedTestStride) }),
+    ...(testStride > 1 && { checkedTestSamples: Math.ceil(plan.samples.test / testStride) }),
     artifacts: {
       job: await blobs.put(canonicalJson(job)),
       graph: await blobs.put(canonicalJson(graph)),

@@ -5,7 +5,7 @@ import { splitNames } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { isCachedEarlier, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
-import { checkedTestStride, defersTestSet, readsRecordingParts } from '@thaw/job/remote-data.ts';
+import { checkedTestStride, readsRecordingParts } from '@thaw/job/remote-data.ts';
 import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { jobCosts } from '@thaw/schedule/cost-constants.ts';
 import { regularStages, stageSamples } from '@thaw/schedule/resolved-stage.ts';
@@ -60,8 +60,7 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
   const { job, graph, plan } = prepared;
   const { train, validation, test } = plan.windows ?? plan.samples;
   const tested = totalTestViews(job, plan.samples) || test;
-  const isDeferred = defersTestSet(job);
-  const passTested = isDeferred ? Math.ceil(tested / checkedTestStride) : tested;
+  const passTested = Math.ceil(tested / checkedTestStride(job, plan.samples.test));
   const rowsOf = (planned: PreparedStage): number => {
     const own = stageSamples({ train, validation }, planned.stage);
     if (planned.stage.readsCopies && !readsFeatures(prepared, planned)) return own.train + own.validation;

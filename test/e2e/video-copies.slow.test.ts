@@ -119,8 +119,8 @@ describe('a job whose stages all read compact copies', { skip: await skipWithout
   });
 
   it('decodes each video once', () => {
-    // The pass also checks one test video, which is decoded again unless the stage is rolled back.
-    assert.ok([0, 1].includes(decodedClips(stored) - clips - checkedClips), `${decodedClips(stored)}`);
+    // The pass also checks this small test set, which is decoded again unless the stage is rolled back.
+    assert.ok([0, testClips].includes(decodedClips(stored) - clips - checkedClips), `${decodedClips(stored)}`);
   });
 
   it('has the same result with preprocessing pods, through a kill and a restart of the coordinator', async () => {
@@ -137,9 +137,24 @@ describe('a job whose stages all read compact copies', { skip: await skipWithout
         assert.ok((await job.decodes('preprocessor')) < 1.25 * clips, `${await job.decodes('preprocessor')}`);
       },
     });
-    // The pass also checks one test video.
-    assert.ok(decodedClips(run) <= checkedClips + comparedCopies + testClips + 1, `${decodedClips(run)}`);
+    // The trainer compares the pods' copies while it starts and after that, and then those that it has prefetched.
+    const decodedMax = decodedClips(stored) - (clips - testClips) + 3 * comparedCopies;
+    assert.ok(decodedClips(run) <= decodedMax, `${decodedClips(run)}`);
     assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
+  });
+
+  it('fails before training if too many test clips are unreadable, though the part that it reads first is within the limit', async () => {
+    // With this limit, every second test clip is read first. Three of those four are within the limit of six.
+    const fields = { ...jobWith(), defaults: 7, data: { ...jobWith().data, maxBadSamples: 0.75 } };
+    const tests = Array.from({ length: testClips }, (_, i) => keyOf(clips - testClips + i)).sort();
+    let job: HostedJob | undefined;
+    const disturb: Disturbance = async (started, bucket) => {
+      job = started;
+      await started.until(({ reason }) => reason !== '');
+      bucket.faults = { archived: tests.slice(1) };
+    };
+    await assert.rejects(runWith({ fields, disturb }), /7 of 8 test samples are unreadable/);
+    assert.ok(!job?.events().some(({ kind }) => kind === 'epochTrained'));
   });
 
   it('is refused if the copies do not fit in the workspace', async () => {

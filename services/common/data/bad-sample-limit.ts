@@ -25,15 +25,17 @@ export function badSamplesAllowed({ maxBadSamples, badSampleFloor = 0 }: BadSamp
   return Math.floor(Math.max(byFraction, Math.min(badSampleFloor, floorFractionMax * samples)));
 }
 
-/**
- * Maximum number of bad samples in an evenly spread `part` of `samples`: the same fraction, plus two standard errors, so
- * that chance rarely fails a set that is within its limit. One or two bad samples prove nothing.
- */
-export function badSamplesAllowedInPart(limit: BadSampleLimit, samples: number, part: number): number {
-  const allowed = badSamplesAllowed(limit, samples);
-  const fraction = allowed / samples;
-  const standardError = Math.sqrt(part * fraction * (1 - fraction));
-  return Math.min(allowed, Math.max(2, Math.floor(part * fraction + 2 * standardError)));
+/** A set that is just over its limit passes for one within it about once in a thousand checks of a part. */
+const standardErrors = 3;
+
+/** Whether `bad` samples in an evenly spread `part` of a set show that at most `fraction` of the whole set is bad. */
+export function showsWithinFraction(fraction: number, part: number, bad: number): boolean {
+  return bad < part * fraction - standardErrors * Math.sqrt(part * fraction * (1 - fraction));
+}
+
+/** The smallest part that can show this, if it has no bad sample: 172 samples for 5 %. Infinite for a fraction of 0. */
+export function conclusivePartMin(fraction: number): number {
+  return Math.floor((standardErrors ** 2 * (1 - fraction)) / fraction + 1e-9) + 1;
 }
 
 /** Formats the limit for a set of `samples`: "5 %", or a count if the floor allows more. */

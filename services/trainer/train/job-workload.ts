@@ -76,10 +76,12 @@ export function jobWorkload(parts: JobParts): Workload {
       link.check(assignment.revision);
       stages.entered().warmUp();
     },
-    async openPass(assignment, { chunks, searchStep }) {
+    async openPass(assignment, { chunks, searchStep, readsAllTests }) {
       const work = inStage(assignment);
-      if (!searchStep)
-        return jobExtractor(work, { chunks, refs: passRefs(work, parts.context), features: work.runtime.features });
+      if (!searchStep) {
+        const refs = passRefs(work, parts.context, readsAllTests);
+        return jobExtractor(work, { chunks, refs, features: work.runtime.features });
+      }
       const pause = () => yieldAndCheck(link, assignment.revision);
       const depths = parts.features.openSearch({ checkCanceled: pause, onFull: () => undefined });
       if (searchStep === 'scores') return headScorer({ ...work, depths, pause });

@@ -6,12 +6,16 @@ export interface Extract {
   'train'?: (_thaw_v1_Train | null);
   'chunks'?: (number);
   'searchStep'?: (string);
+  'readsAllTests'?: (boolean);
   '_searchStep'?: "searchStep";
+  '_readsAllTests'?: "readsAllTests";
 }
 
 export interface Extract__Output {
   'train': (_thaw_v1_Train__Output | null);
   'chunks': (number);
   'searchStep'?: (string);
+  'readsAllTests'?: (boolean);
   '_searchStep'?: "searchStep";
+  '_readsAllTests'?: "readsAllTests";
 }

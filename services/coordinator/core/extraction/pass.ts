@@ -9,6 +9,7 @@ import { directedMembers } from '../membership/directive.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { halt } from '../pauses/halting.ts';
 import { rollBackToCheckpoint } from '../pauses/suspending.ts';
+import { isTestSetInDoubt } from '../stages/bad-samples.ts';
 import { addFeatureWork, noFeatureGain } from '../stages/feature-gain.ts';
 import { directTraining } from '../stages/progression.ts';
 import type { Decision } from '../state/events.ts';
@@ -56,7 +57,11 @@ function reassign(state: JobState): Decision {
   return { state: { ...state, chunks }, effects: to.length > 0 ? [{ kind: 'assignChunks', to }] : [] };
 }
 
-function endPass({ chunks: _, ...state }: JobState, now: number, train: TrainWork): Decision {
+function endPass(finished: JobState, now: number, train: TrainWork): Decision {
+  const { chunks: _chunks, readsAllTests: _reads, badCheckedTestSamples: _bad, ...state } = finished;
+  // Only the whole set can show that the test would fail the job. The stored chunks' samples are not computed again.
+  if (finished.cursor.step === 0 && isTestSetInDoubt(finished))
+    return directTraining({ ...state, readsAllTests: true }, train);
   const { epoch, epochStartedAt } = state.cursor;
   // A resumed epoch has started before its checkpoint.
   const passTime = !state.resumed.at && { passTime: { epoch, seconds: (now - epochStartedAt) / 1000 } };

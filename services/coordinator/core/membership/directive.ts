@@ -64,7 +64,8 @@ export function directiveMessage(state: JobState): Directive | null {
     case 'pass': {
       const train = { ...work.train, restoring: [], transfer: null };
       const searchStep = searchStepOf(state);
-      return { ...head, extract: { train, chunks: passChunks(state), ...(searchStep && { searchStep }) } };
+      const scope = { ...(searchStep && { searchStep }), ...(state.readsAllTests && { readsAllTests: true }) };
+      return { ...head, extract: { train, chunks: passChunks(state), ...scope } };
     }
     case 'halt':
       return { ...head, halt: { reason: work.reason } };

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { aPlan, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { assertIgnored, logged, training } from '../../testing/driver-actions.ts';
+import { directiveFor } from '../membership/directive.ts';
 import { encodeState, stateBytesMax } from '../state/stored-form.ts';
 
 const bad = (id: string) => ({ split: 'train', id, reason: 'cut short' });
@@ -83,26 +84,24 @@ it('a badSamples event lists at most 12 KiB of samples, and gives only a count f
   ]);
 });
 
-for (const [what, test, unreadable, fails] of [
-  ['6.1 % of a large test set', 25_000, 127, true],
-  ['5 % of a large test set', 25_000, 104, false],
-  ['a fifth of a small test set', 240, 4, true],
-  ['the only checked sample of a tiny test set', 12, 1, false],
+for (const [inPart, inRest, expected] of [
+  [70, 0, ['train']],
+  [104, 1250 - 104, ['pass', 'train']],
+  [90, 1251 - 90, ['pass', 'TooManyBadSamples']],
 ] as const) {
-  it(`a job ${fails ? 'fails' : 'continues'} if its pass cannot read ${what}`, () => {
-    const samples = { train: 100, validation: 20, test };
-    const plan = aPlan({
-      maxBadSamples: 0.05,
-      badSampleFloor: 5,
-      samples,
-      chunks: 4,
-      checkedTestSamples: Math.ceil(test / 12),
-    });
+  it(`${inPart} unreadable samples in a twelfth of 25,000 test samples, and ${inRest} in the rest, lead to: ${expected}`, () => {
+    const samples = { train: 100, validation: 20, test: 25_000 };
+    const plan = aPlan({ maxBadSamples: 0.05, samples, chunks: 4, checkedTestSamples: 2084 });
     const play = new JobDriver(plan).gather(2);
-    assert.equal(play.kind(), 'pass');
-    for (let i = 0; i < unreadable; i++)
-      play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples: [{ ...bad(`${i}.mp4`), split: 'test' }] });
-    assert.equal(play.state.failure?.code, fails ? 'TooManyBadSamples' : undefined);
+    const readsAll = () => directiveFor(play.state, incarnationOf(0))?.extract?.readsAllTests;
+    const afterPass = (unreadable: number) => {
+      const found = Array.from({ length: unreadable }, (_, i) => ({ ...bad(`${i}.mp4`), split: 'test' }));
+      play.dispatch({ kind: 'badSamples', from: incarnationOf(0), samples: found });
+      return play.state.failure?.code ?? play.reportAll().kind();
+    };
+    assert.equal(readsAll(), undefined);
+    const first = afterPass(inPart);
+    assert.deepEqual(readsAll() ? [first, afterPass(inRest)] : [first], expected);
   });
 }
 

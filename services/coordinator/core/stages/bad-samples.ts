@@ -1,12 +1,12 @@
 // Counts unreadable samples and lists the first ones. Above the job's limit, the job fails and names them. A sample
 // that is readable again stays in the report, but no longer counts toward the limit.
 
-import { allowedText, badSamplesAllowed, badSamplesAllowedInPart } from '@thaw/common/data/bad-sample-limit.ts';
+import { allowedText, badSamplesAllowed, showsWithinFraction } from '@thaw/common/data/bad-sample-limit.ts';
 import { type SetName, setNames } from '@thaw/common/data/manifest.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import { fail } from '../membership/failing.ts';
 import { record } from '../state/event-log.ts';
-import { type CoreEvent, type Decision, followedBy } from '../state/events.ts';
+import type { CoreEvent, Decision } from '../state/events.ts';
 import { isDone, isTerminal, type JobState, type SeenBadSamples } from '../state/state.ts';
 
 export const badSamplesListedMax = 200;
@@ -17,21 +17,23 @@ const eventCharactersMax = 12 * 1024;
 const badSamplesInMessage = 20;
 const reasonCharactersMax = 200;
 
-/** Counts the samples that a trainer has reported. The pass reads a part of the test set, which stands for the whole. */
+/** Counts the samples that a trainer has reported, and separately those of the test set's part that the pass reads. */
 export function onBadSamples(state: JobState, now: number, samples: BadSamples__Output['samples']): Decision {
-  const { plan, directive } = state;
-  const { checkedTestSamples: checked } = plan;
   const added = samples.filter(({ split }) => split === 'test').length;
-  const counted = countBadSamples(state, now, samples);
-  if (!checked || added === 0 || directive?.work.kind !== 'pass') return counted;
-  return followedBy(counted, (before) => {
-    const next = { ...before, badCheckedTestSamples: (before.badCheckedTestSamples ?? 0) + added };
-    // Some may have recovered.
-    const count = Math.min(next.badCheckedTestSamples, unreadableIn(next.badSamples, 'test'));
-    if (count <= badSamplesAllowedInPart(plan, plan.samples.test, checked)) return { state: next, effects: [] };
-    const found = `${count} of the ${checked} test samples that are checked before training`;
-    return fail(next, now, { code: 'TooManyBadSamples', message: overLimit(next, 'test', found) });
-  });
+  const isInPart = added > 0 && state.plan.checkedTestSamples && state.directive?.work.kind === 'pass';
+  const badCheckedTestSamples = (state.badCheckedTestSamples ?? 0) + added;
+  return countBadSamples(isInPart ? { ...state, badCheckedTestSamples } : state, now, samples);
+}
+
+/** Whether the part of the test set that the pass has read leaves open if the whole set is within the limit. */
+export function isTestSetInDoubt({ plan, badSamples, badCheckedTestSamples = 0, readsAllTests }: JobState): boolean {
+  const { checkedTestSamples, samples } = plan;
+  if (!checkedTestSamples || readsAllTests) return false;
+  const unreadable = unreadableIn(badSamples, 'test');
+  // Some may have recovered. The others were found in the listing, and leave less room for more.
+  const inPart = Math.min(badCheckedTestSamples, unreadable);
+  const room = badSamplesAllowed(plan, samples.test) + 1 - (unreadable - inPart);
+  return !showsWithinFraction(Math.min(1, room / samples.test), checkedTestSamples, inPart);
 }
 
 /** Counts unreadable samples, which the caller passes once each. */
@@ -115,7 +117,7 @@ function firstOf(samples: Listed, charactersMax: number): Listed {
   return samples.slice(0, Math.min(badSamplesListedMax, end < 0 ? samples.length : end));
 }
 
-function overLimit({ plan, badSamples }: JobState, split: SetName, found?: string): string {
+function overLimit({ plan, badSamples }: JobState, split: SetName): string {
   const splitSamples = badSamples.listed.filter(
     (sample) => sample.split === split && sample.recoveredAtStep === undefined,
   );
@@ -123,7 +125,7 @@ function overLimit({ plan, badSamples }: JobState, split: SetName, found?: strin
   const count = unreadableIn(badSamples, split);
   const more = count > lines.length ? [`  and ${count - lines.length} more`] : [];
   return [
-    `${found ?? `${count} of ${plan.samples[split]} ${split} samples`} are unreadable; data.maxBadSamples allows ${allowedText(plan, plan.samples[split] ?? 0)}:`,
+    `${count} of ${plan.samples[split]} ${split} samples are unreadable; data.maxBadSamples allows ${allowedText(plan, plan.samples[split] ?? 0)}:`,
     ...lines,
     ...more,
   ].join('\n');

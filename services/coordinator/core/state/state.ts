@@ -124,6 +124,8 @@ export interface JobState {
   readonly badSamples: BadSamples;
   /** The unreadable ones of `plan.checkedTestSamples`. Absent if there are none. */
   readonly badCheckedTestSamples?: number;
+  /** Set while the pass is repeated with the whole test set, because those were too many. */
+  readonly readsAllTests?: true;
   /** The fitted temperature; absent until it is fitted, and in jobs that do not ask for it. */
   readonly calibration?: Calibration;
   /** Decision threshold of each label. Absent until chosen, and in jobs without thresholds. */

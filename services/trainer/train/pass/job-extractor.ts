@@ -3,7 +3,7 @@
 import { spreadOver } from '@thaw/common/data/evaluation-parts.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { hasPretrainedPrefix, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
-import { checkedTestStride, defersTestSet } from '@thaw/job/remote-data.ts';
+import { checkedTestStride } from '@thaw/job/remote-data.ts';
 import { fitsOnValidation } from '@thaw/job/total-test-views.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { hasFixedPositions, openBlocksMax, samplePositions } from '../../cache/block-positions.ts';
@@ -70,15 +70,19 @@ export function inStoringOrder(refs: readonly SampleRef[]): SampleRef[] {
  * trainer later reads few packs. The pass has only the pretrained weights, so it skips a prefix with other ones.
  * `whole` is the job's context, whose shards also have the samples that the stage leaves out.
  */
-export function passRefs(work: FillWork, whole: Pick<JobContext, 'manifest' | 'shards'>): SampleRef[] {
+export function passRefs(
+  work: FillWork,
+  whole: Pick<JobContext, 'manifest' | 'shards'>,
+  readsAllTests = false,
+): SampleRef[] {
   const { context, directive } = work;
   const { job, graph, shards } = context;
   const cuts = widestCuts(graph, job.stages.slice(0, directive.stage + 1));
   if (!hasPretrainedPrefix(cuts, directive.stage)) return [];
   const rows = Uint32Array.from([...shards.keys()].flatMap((shard) => cachedRows(work, [shard])));
-  const isDeferred = defersTestSet(job);
+  const testStride = readsAllTests ? 1 : checkedTestStride(job, whole.manifest.sets.test.ids.length);
   const evaluated = evaluationRefs(context, work.runtime.stage).filter(
-    ({ set, index }) => set !== 'test' || !isDeferred || index % checkedTestStride === 0,
+    ({ set, index }) => set !== 'test' || index % testStride === 0,
   );
   const refs = [...viewRefs(work, rows).flat(), ...evaluated];
   if (job.stages.slice(directive.stage).some(({ readsCopies }) => readsCopies)) {
