@@ -2,35 +2,19 @@
 // text tasks.
 
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { after, before, it } from 'node:test';
-import { temporaryFolder, writeFiles } from '../support/fixtures/temporary-folder.ts';
-import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';
-import { textChanges, writeTinyTexts } from '../support/fixtures/tiny-texts.ts';
+import { after, it } from 'node:test';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
+import { copyTrained } from '../support/fixtures/trained-models.ts';
 import { runThaw } from '../support/thaw-process.ts';
-import { trainedTwice } from '../support/trained-twice.ts';
+import { trainedAgain } from '../support/trained-twice.ts';
 
 const folder = await temporaryFolder({ after });
 
-before(async () => {
-  await writeTinyTexts(folder);
-  const stages = [
-    { name: 'last', trainable: ['last(1)'], epochs: 1 },
-    { name: 'all', trainable: ['backbone/**'], epochs: 2 },
-  ];
-  const train = { microBatch: 4, schedule: { stages } };
-  const someTexts = (set: string, first: number): [string, string][] =>
-    Array.from({ length: 8 }, (_, i) => [`${set}/${i}.txt`, `This is text ${first + i}. It says little.\n`]);
-  await writeFiles(folder, Object.fromEntries([...someTexts('watched', 40), ...someTexts('held', 50)]));
-  const folders = { train: 'file:texts', validation: 'file:watched', test: 'file:held' };
-  const data = { source: 'file:texts', split: { train: undefined, validation: undefined, test: undefined, folders } };
-  const model = { ...(textChanges.model as Fields), dropout: { source: {} } };
-  await writeFile(path.join(folder, 'job.yaml'), aTinyJob({ spec: { ...textChanges, model, data, train } }));
-});
-
 it('a language model learns next-token prediction, with identical weights for 1 and 3 trainers', async () => {
-  const [one, three] = await trainedTwice(folder, 'job.yaml', 'written');
+  await copyTrained('languageModeling', folder, { job: 'job.yaml', out: 'written' });
+  const [one, three] = await trainedAgain(folder, 'job.yaml', 'written');
   const { perplexity } = one.test as unknown as Readonly<Record<string, number>>;
   // A uniform distribution over the 257 tokens has a perplexity of 257.
   assert.ok((perplexity as number) < 60, `perplexity ${perplexity}`);

@@ -8,14 +8,8 @@ import type { Report } from '@thaw/results/report.ts';
 import { syntheticFamilies, writeSyntheticModel } from '../support/fixtures/synthetic-family.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
-import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
-import {
-  narrowShapeChanges,
-  shapeChanges,
-  shapeHeight,
-  shapeWidth,
-  writeShapes,
-} from '../support/fixtures/tiny-shapes.ts';
+import { narrowShapeChanges, shapeChanges, shapeHeight, shapeWidth } from '../support/fixtures/tiny-shapes.ts';
+import { copyTrained } from '../support/fixtures/trained-models.ts';
 import { jsonLines } from '../support/json-lines.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { assertReportMatchesPredictions } from '../support/operating-point.ts';
@@ -35,15 +29,13 @@ describe('object detection and semantic segmentation', { skip: await skipWithout
     JSON.parse(await readFile(path.join(folder, out, 'report.json'), 'utf8'));
 
   before(async () => {
-    await writeTinyModel(path.join(folder, 'model'));
-    await writeShapes(folder);
-    for (const task of ['objectDetection', 'semanticSegmentation'] as const)
-      await writeFile(path.join(folder, `${task}.yaml`), aTinyJob({ spec: narrowShapeChanges(task) }));
+    await copyTrained('objectDetection', folder, { job: 'objectDetection.yaml', out: 'boxes-1' });
+    const spec = narrowShapeChanges('semanticSegmentation');
+    await writeFile(path.join(folder, 'semanticSegmentation.yaml'), aTinyJob({ spec }));
   });
 
   it('a detector learns a synthetic task, with bitwise identical weights for 1 and 3 trainers', async () => {
-    for (const trainers of ['1', '3'])
-      await thaw('run', 'objectDetection.yaml', '--trainers', trainers, '--out', `boxes-${trainers}`, '--fresh');
+    await thaw('run', 'objectDetection.yaml', '--trainers', '3', '--out', 'boxes-3', '--fresh');
     const [one, three] = [await reportOf('boxes-1'), await reportOf('boxes-3')];
     assert.equal(one.weightsDigest, three.weightsDigest);
     assert.deepEqual(one.test, three.test);

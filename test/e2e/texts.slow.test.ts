@@ -10,15 +10,14 @@ import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import {
   chatChanges,
   entityChanges,
-  questionChanges,
   writeTinyChat,
   writeTinyEntities,
-  writeTinyQuestions,
   writeTinyTexts,
 } from '../support/fixtures/tiny-texts.ts';
+import { copyTrained } from '../support/fixtures/trained-models.ts';
 import { pythonWith } from '../support/python.ts';
 import { runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
-import { trainedTwice } from '../support/trained-twice.ts';
+import { trainedAgain, trainedTwice } from '../support/trained-twice.ts';
 
 const folder = await temporaryFolder({ after });
 
@@ -46,9 +45,8 @@ it('an NER model learns a synthetic task, with bitwise identical weights for 1 a
 });
 
 it('a question-answering model gets bitwise identical weights with 1 and 3 trainers', async () => {
-  await writeTinyQuestions(folder);
-  await writeFile(path.join(folder, 'questions.yaml'), aTinyJob({ spec: questionChanges }));
-  const [{ test }] = await trainedTwice(folder, 'questions.yaml', 'answered');
+  await copyTrained('questionAnswering', folder, { job: 'questions.yaml', out: 'answered' });
+  const [{ test }] = await trainedAgain(folder, 'questions.yaml', 'answered');
   assert.equal((test as unknown as Record<string, number>).exactMatch, 1);
   const args = ['predict', 'answered', '--question', 'where?', '--json', '--context'];
   const answers = [];
@@ -63,9 +61,8 @@ it('a question-answering model gets bitwise identical weights with 1 and 3 train
 });
 
 it('a chat model learns from conversations, with bitwise identical weights for 1 and 3 trainers', async (context) => {
-  await writeTinyChat(folder);
-  await writeFile(path.join(folder, 'chat.yaml'), aTinyJob({ spec: chatChanges }));
-  const [{ test, completions }] = await trainedTwice(folder, 'chat.yaml', 'answers');
+  await copyTrained('chat', folder, { job: 'chat.yaml', out: 'answers' });
+  const [{ test, completions }] = await trainedAgain(folder, 'chat.yaml', 'answers');
   assert.ok(((test as unknown as Record<string, number>).perplexity as number) < 1.2, JSON.stringify(test));
   assert.ok(
     completions?.every(({ prompt, after }) => (/^[A-E]+\n$/.test(prompt) ? 'yes' : 'no') === after),

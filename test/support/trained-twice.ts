@@ -19,8 +19,17 @@ export async function trainedTwice(
   job: string,
   out: string,
 ): Promise<readonly [alone: Report, killed: Report]> {
+  await thawOutput(['run', job, '--fresh', '--json', '--out', out, '--trainers', '1'], { cwd: folder });
+  return trainedAgain(folder, job, out);
+}
+
+/** The second half of trainedTwice(), for a job that one trainer has already trained into `out`. */
+export async function trainedAgain(
+  folder: string,
+  job: string,
+  out: string,
+): Promise<readonly [alone: Report, killed: Report]> {
   const options = ['run', job, '--fresh', '--json', '--out'];
-  await thawOutput([...options, out, '--trainers', '1'], { cwd: folder });
   const alone = await reportIn(path.join(folder, out));
   const halfway = Math.ceil(alone.steps / 2);
   const { env, release } = await holdAfterStep(folder, halfway);

@@ -12,15 +12,8 @@ import { writeFiles } from '../fixtures/temporary-folder.ts';
 import { writeImages } from '../fixtures/tiny-images.ts';
 import { aTinyJob, type Fields } from '../fixtures/tiny-job.ts';
 import { writeTinyModel } from '../fixtures/tiny-model.ts';
-import { shapeChanges, writeShapes } from '../fixtures/tiny-shapes.ts';
-import {
-  chatChanges,
-  questionChanges,
-  textChanges,
-  writeTinyChat,
-  writeTinyQuestions,
-  writeTinyTexts,
-} from '../fixtures/tiny-texts.ts';
+import { writeTinyTexts } from '../fixtures/tiny-texts.ts';
+import { copyTrained } from '../fixtures/trained-models.ts';
 import type { Terminal } from './terminal.ts';
 
 export const headFor = (epochs: number): Fields => ({
@@ -98,15 +91,10 @@ export async function reviews({ folder, home, cache }: Terminal): Promise<void> 
 }
 
 /** Writes `job.yaml` for object detection, its trained model `OUT`, and `images`. */
-export async function objects(terminal: Terminal): Promise<void> {
-  const { folder } = terminal;
-  await writeTinyModel(path.join(folder, 'model'));
-  await writeShapes(folder, 20);
+export async function objects({ folder }: Terminal): Promise<void> {
+  await copyTrained('objectDetection', folder, { job: 'job.yaml', out: 'OUT' });
   await mkdir(path.join(folder, 'images'));
   await copyFile(path.join(folder, 'shapes', '000.png'), path.join(folder, 'images', 'one.png'));
-  const spec = { ...shapeChanges('objectDetection'), train: { microBatch: 2, ...headFor(1) } };
-  await writeFile(path.join(folder, 'job.yaml'), aJob('shapes', spec));
-  await terminal.run('thaw run job.yaml --out OUT');
 }
 
 /** Writes `matches.yaml`, `matches.csv` with videos in which a light goes on, and `match.mp4`. */
@@ -131,27 +119,18 @@ export async function matches({ folder }: Terminal): Promise<void> {
 }
 
 /** Writes `letter.txt`, and `OUT`, which answers questions. */
-export async function questions(terminal: Terminal): Promise<void> {
-  await writeTinyQuestions(terminal.folder);
-  const job = aJob('questions', { ...questionChanges, train: { microBatch: 2, ...headFor(1) } });
-  await writeFiles(terminal.folder, { 'job.yaml': job, 'letter.txt': 'Ada is in ab7.' });
-  await terminal.run('thaw run job.yaml --out OUT');
+export async function questions({ folder }: Terminal): Promise<void> {
+  await copyTrained('questionAnswering', folder, { job: 'job.yaml', out: 'OUT' });
+  await writeFiles(folder, { 'letter.txt': 'Ada is in ab7.' });
 }
 
 /** Writes `other-texts`, and `OUT`, which is a language model. */
-export async function languageModel(terminal: Terminal): Promise<void> {
-  await writeTinyTexts(terminal.folder);
-  const other = 'This is another text. It says little more.\n';
-  await writeFiles(terminal.folder, { 'job.yaml': aJob('texts', textChanges), 'other-texts/one.txt': other });
-  await terminal.run('thaw run job.yaml --out OUT');
+export async function languageModel({ folder }: Terminal): Promise<void> {
+  await copyTrained('languageModeling', folder, { job: 'job.yaml', out: 'OUT' });
+  await writeFiles(folder, { 'other-texts/one.txt': 'This is another text. It says little more.\n' });
 }
 
-/** Writes `chat.yaml` and trains it into `out/chat`. */
-export async function chat(terminal: Terminal): Promise<void> {
-  await writeTinyChat(terminal.folder);
-  const schedule = { stages: [{ name: 'last', trainable: ['last(1)'], epochs: 1 }] };
-  await writeFiles(terminal.folder, {
-    'chat.yaml': aJob('chat', { ...chatChanges, train: { microBatch: 2, schedule } }),
-  });
-  await terminal.run('thaw run chat.yaml');
+/** Writes `chat.yaml` and its trained model `out/chat`. */
+export function chat({ folder }: Terminal): Promise<void> {
+  return copyTrained('chat', folder, { job: 'chat.yaml', out: 'out/chat' });
 }
