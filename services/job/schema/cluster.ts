@@ -54,8 +54,8 @@ export const podFields = {
     })
     .optional()
     .describe(
-      "CPU, memory and other container resources. A trainer's default is the estimate of `thaw plan`. " +
-        'Caches use part of its memory and disk.',
+      'CPU, memory and other container resources. Trainers default to the estimate of `thaw plan`, ' +
+        'and their caches use part of their memory and disk.',
     ),
   nodeSelector: z.record(z.string(), z.string()).optional().describe('Labels that a node must have to run the pod.'),
   tolerations: z.array(toleration).max(64).optional().describe('Node taints that the pod tolerates.'),
