@@ -154,7 +154,7 @@ async function follow<T extends KubernetesObject>(
   });
   if (labelSelector) query.set('labelSelector', labelSelector);
   const silence = new AbortController();
-  const timer = setTimeout(() => silence.abort(new Error('the watch timed out')), idleTimeoutMilliseconds);
+  const timer = setTimeout(() => silence.abort(new Error('the watch timed out')), idleTimeoutMilliseconds).unref();
   try {
     const body = await api.stream(`${path}?${query}`, AbortSignal.any([signal, silence.signal]));
     for await (const line of createInterface({ input: Readable.from(body) })) {
