@@ -16,3 +16,8 @@ test("generating the docs updates a benchmark table from the benchmark's result 
   const page = block('generated: benchmark sft');
   assert.equal(fill(page, ['benchmark sft', '| new |\n']), block('generated: benchmark sft', '| new |'));
 });
+
+test('generating the docs fails if a result file lacks a value that a table shows', () => {
+  const page = block('generated: benchmark sft');
+  assert.throws(() => fill(page, ['benchmark sft', '| speed | NaN MB/s |\n']), /speed \| NaN/);
+});

@@ -53,14 +53,16 @@ function ruleTable(): string {
   return tableOf(['rule', 'since', 'when', 'sets', 'why'], rows);
 }
 
-/** Throws for a marker without a table, and for a table without a marker on the benchmark page. */
+/** Throws for a marker without a table, a missing value, and a table without a marker on the benchmark page. */
 export function fillTables(name: string, page: string, tables: ReadonlyMap<string, string>): string {
   const [row] = /^ *\|.*/m.exec(page.replace(marked, '')) ?? [];
   if (row && name === benchmarkPage) throw new Error(`${name} has a hand-written table (see bench/README.md): ${row}`);
   return page.replace(marked, (_block, table: string) => {
     const text = tables.get(table);
-    if (text !== undefined) return `<!-- generated: ${table} -->\n\n${text}\n<!-- end -->`;
-    throw new Error(`${name} has a marker for the unknown table "${table}"`);
+    if (text === undefined) throw new Error(`${name} has a marker for the unknown table "${table}"`);
+    const [missing] = /^.*\| (NaN|undefined)\b.*/m.exec(text) ?? [];
+    if (missing) throw new Error(`${name}: the table "${table}" lacks a value; run its benchmark again: ${missing}`);
+    return `<!-- generated: ${table} -->\n\n${text}\n<!-- end -->`;
   });
 }
 
