@@ -42,6 +42,11 @@ if [ -z "$(find "$fetched" -newer test/parity/hub.golden.json 2>/dev/null)" ]; t
 fi
 unset NODE_EXTRA_CA_CERTS
 
+# Most unit tests end before optimized code repays its compilation. Optimizing later saves 10% of the CPU time, on the
+# versions of Node.js that have this option.
+later=
+if node --interrupt-budget=1000000 -e '' 2>/dev/null; then later=--interrupt-budget=1000000; fi
+
 # Runs the tests of the files that the first argument lists; the others are node's. Three processes at a time, also on two
 # cores: tests wait for their child processes. A process that hangs is stopped and named after 20 minutes.
 # An initial young-generation heap of 32 MB saves 10% of the CPU time.
@@ -51,7 +56,7 @@ run() {
   shift
   [ -n "$compiled" ] || return 0
   # shellcheck disable=SC2086
-  node --min-semi-space-size=32 --test --test-concurrency=3 --test-timeout=1200000 \
+  node --min-semi-space-size=32 $later --test --test-concurrency=3 --test-timeout=1200000 \
     --test-reporter=./scripts/test-reporter.mjs "$@" $compiled
 }
 

@@ -14,8 +14,8 @@ const modules = path.join(repositoryRoot, 'node_modules');
 const generator = JSON.stringify(path.join(repositoryRoot, 'scripts', 'generate.ts'));
 
 const checks = {
-  // Each additional checker would resolve the shared types again.
-  types: () => [path.join(modules, 'typescript', 'bin', 'tsc'), '--noEmit', '--checkers', '1', '-p', repositoryRoot],
+  // Each additional thread's checker would resolve the shared types again.
+  types: () => [path.join(modules, 'typescript', 'bin', 'tsc'), '--noEmit', '--singleThreaded', '-p', repositoryRoot],
   'the sources pass the lint and format checks': () => [
     path.join(modules, '@biomejs', 'biome', 'bin', 'biome'),
     'check',
