@@ -9,7 +9,7 @@ export interface Release {
 }
 
 /** Edit this only when you make a release. */
-export const lastRelease: Release = { version: '0.6.0', protocolVersion: 24, latestDefaults: 6, numericsVersion: 2 };
+export const lastRelease: Release = { version: '0.7.0', protocolVersion: 26, latestDefaults: 7, numericsVersion: 2 };
 
 /** Compares the checkout with the last release. Only a later `-dev` version may differ from it. */
 export function changesSinceRelease(current: Release, released: Release): string[] {
