@@ -37,7 +37,7 @@ for (const where of ['host', 'device']) {
     const alone = await trainedBy([1], folder, { args: ['--fresh'] });
     const first = Number(alone.stages[0]?.steps) + 1;
     const at = (step: number) => ({ step: first + step, delayMilliseconds: 100 });
-    // The launcher replaces a killed trainer, so the third group is that of its join.
+    // The launcher replaces a killed trainer. It joins the third group, or the second if it starts quickly.
     const cases = [
       { trainers: 3, fault: killOne, when: at(4), until: { event: 'generationStarted', nth: 3 }, resumed: 0 },
       { trainers: 2, fault: killCoordinator, when: at(5), until: { event: 'coordinatorReplaced', nth: 1 }, resumed: 0 },
@@ -51,7 +51,12 @@ for (const where of ['host', 'device']) {
       assert.equal(run.ended?.status, 0, run.ended?.said);
       assert.match(await readFile(path.join(run.out, 'report.html'), 'utf8'), /overlaps with the next step/);
       assert.deepEqual([run.happened.length, run.resumed], [1, resumed]);
-      assert.ok(run.events.filter(({ kind }) => kind === until.event).length >= until.nth, until.event);
+      const last = run.events.findLast(({ kind }) => kind === until.event);
+      assert.ok(last, until.event);
+      if (fault === killOne) {
+        assert.ok(Number(last.firstStep) >= when.step - 2, `the last group starts at step ${last.firstStep}`);
+        assert.equal((last.trainers as readonly string[]).length, trainers);
+      }
       assert.deepEqual(digestsOf(await reportIn(run.out)), digestsOf(alone));
     }
   });
