@@ -56,6 +56,9 @@ test('a job on a bucket outside AWS_REGION survives a coordinator that is killed
     port: await listeningPort(context, aws),
   });
   const env = {
+    AWS_ENDPOINT_URL: undefined,
+    AWS_ENDPOINT_URL_S3: undefined,
+    AWS_REGION: 'us-east-1',
     HTTPS_PROXY: proxy.url,
     https_proxy: proxy.url,
     NO_PROXY: '127.0.0.1,localhost',
