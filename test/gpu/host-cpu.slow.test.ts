@@ -49,7 +49,10 @@ async function withoutWideSimd(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEn
   };
 }
 
-/** Clips are compared frame by frame, because runs differ in which of them share a block. */
+/**
+ * Runs differ in which clips share a block, which does not affect their features. A clip's position in the block can, so each
+ * frame is compared together with its offset (services/trainer/cache/block-positions.ts).
+ */
 const frameBytes = 24 * 24 * 3;
 
 /** The distinct tensors that a run uploads, and its final weights. */
