@@ -76,8 +76,13 @@ export function usefulMembers(state: MembershipState): readonly Member[] {
   return retained.filter(({ slowdown = 1 }) => slowdown <= Math.ceil(plan.shards / fast.length));
 }
 
-function limitOf(state: MembershipState, retained: readonly Member[]): GroupSize | null {
-  return state.directive && limitedGroup(state, retained.length);
+/**
+ * Null if all `useful` members train. The size is chosen for the retained members, because the useful ones depend on who
+ * trains: a size that followed them could drop the fast members, make the stragglers useful again, and never settle.
+ */
+function limitOf(state: MembershipState, useful: readonly Member[]): GroupSize | null {
+  const size = state.directive && limitedGroup(state, retainedMembers(state).length);
+  return size && size.trainers < useful.length ? size : null;
 }
 
 /** The members that the job keeps: first those that hold the state, then the rest of the generation, then the others. */

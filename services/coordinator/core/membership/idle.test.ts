@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
+import { fc } from '../../../../test/support/fast-check.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
 import { membersOf } from '../../testing/driver-actions.ts';
 import { jobStatus } from '../progress/status.ts';
@@ -61,6 +62,38 @@ test('an idle trainer replaces a lost trainer', () => {
   assert.deepEqual(membersOf(play.reportAll()), [1]);
   play.dispatch({ kind: 'scale', replicas: 1 });
   assert.deepEqual([membersOf(play), play.state.members.length, play.state.idle], [[1], 1, undefined]);
+});
+
+/** Lets trainers halt, prepare and receive the state until the group stays as it is. Returns its members. */
+function settledGroup(seconds: number[], slowdowns: number[]) {
+  const play = new JobDriver(aPlan({ replicas: slowdowns.length, shards: 8, stageSeconds: [seconds] }));
+  play.gather(slowdowns.length);
+  const byIncarnation = Object.fromEntries(slowdowns.map((slowdown, i) => [incarnationOf(i), slowdown]));
+  play.dispatch({ kind: 'speedsMeasured', slowdowns: byIncarnation });
+  for (let turn = 0; turn < 30; turn++) {
+    const { generation, directive } = play.state;
+    for (const { incarnation } of generation?.members ?? []) play.positions.set(incarnation, heldState);
+    if (play.kind() === 'halt') play.reportAll();
+    else play.stateReceived(...slowdowns.keys()).prepared();
+    if (play.state.directive?.revision === directive?.revision) return membersOf(play);
+  }
+  assert.fail(`the group keeps changing: ${play.state.reason}`);
+}
+
+const heldState = { appliedStep: 1, sums: null };
+
+test('idling a straggler does not shrink the group to a slower trainer, which would call the straggler back', () => {
+  assert.deepEqual(settledGroup([10, 20, 5], [3, 50, 1]), [0, 2]);
+});
+
+test('the training group settles for any estimates and speeds', () => {
+  const trainer = fc.tuple(fc.integer({ min: 1, max: 100 }), fc.constantFrom(0.5, 1, 1, 3, 50));
+  fc.assert(
+    fc.property(fc.array(trainer, { minLength: 2, maxLength: 6 }), (trainers) => {
+      const [seconds, slowdowns] = [trainers.map(([one]) => one), trainers.map(([, slowdown]) => slowdown)];
+      assert.notDeepEqual(settledGroup(seconds, slowdowns), []);
+    }),
+  );
 });
 
 for (const [what, { trainers, own, exchange = 0, left = 10_000, tried = [] }, expected] of [
