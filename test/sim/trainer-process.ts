@@ -8,6 +8,7 @@ import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMess
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
+import { type ExitWatch, exitWatch } from '@thaw/trainer/comms/exit-watch.ts';
 import { heartbeat } from '@thaw/trainer/comms/heartbeat.ts';
 import { createInbox } from '@thaw/trainer/comms/inbox.ts';
 import { resourceLedger } from '@thaw/trainer/comms/resource-ledger.ts';
@@ -55,6 +56,7 @@ export class TrainerProcess implements Identity {
   readonly #inbox = createInbox();
   readonly #session: Session;
   readonly #connection: Connection;
+  readonly #exiting: ExitWatch;
   readonly #cutUntil: Record<Link, number> = { session: 0, sending: 0, receiving: 0 };
   readonly #standstill = new ProcessPause();
   #isClosing = false;
@@ -84,6 +86,7 @@ export class TrainerProcess implements Identity {
     this.link = simulatedLink(this, this.#inbox);
     this.collective = new SimulatedCollective(this);
     this.#stateCollective = new SimulatedCollective(this);
+    this.#exiting = exitWatch(this.link.board, () => this.#killAsHung());
     this.#session = createSession(
       { ...identity, node: this.node },
       {
@@ -93,6 +96,7 @@ export class TrainerProcess implements Identity {
         },
         directive: (directive) => {
           this.newestRevision = directive.revision;
+          if (directive.finish) this.#exiting.start();
           if (!this.#isClosing) this.#inbox.receive({ kind: 'directive', directive });
         },
         syncPoint: (syncPoint) => this.#inbox.receive({ kind: 'syncPoint', syncPoint }),
@@ -288,6 +292,7 @@ export class TrainerProcess implements Identity {
 
   #beatLater(): void {
     this.after(heartbeatMilliseconds, () => {
+      this.#exiting.beat();
       const { board } = this.link;
       const facts = {
         waitingFor: this.#waitingFor(),

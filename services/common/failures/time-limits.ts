@@ -7,7 +7,7 @@ const shortenedSeconds = Number(process.env.THAW_TEST_HANG_SECONDS);
 export const hangTimeout = {
   /** For a trainer that others wait for. */
   seconds: 60,
-  /** For a trainer that loads, and for a child process. Two such hangs end a job within a quarter of an hour. */
+  /** For a trainer that loads or has to exit, and for a child process. Two such hangs end a job within a quarter of an hour. */
   aloneSeconds: shortenedSeconds || 300,
   /** For a call that may compile kernels: the driver's initialization, or a function's first run. */
   compilingSeconds: 1800,
@@ -40,7 +40,7 @@ export const timeLimits: readonly TimeLimit[] = [
     verdict: '`TrainerHung`',
   },
   {
-    wait: 'A GPU call of a trainer that loads, of a compilation check, or of an inference process',
+    wait: 'A GPU call of a trainer that loads or has to exit, of a compilation check, or of an inference process',
     seconds: hangTimeout.aloneSeconds,
     grows: true,
     verdict:

@@ -23,6 +23,7 @@ import { killProcess } from '../program/kill-process.ts';
 import { type BlobExchange, openBlobExchange } from './blobs/blob-exchange.ts';
 import { bucketClient } from './bucket-client.ts';
 import { blobObserver, collectiveOptions, exchangeOptions } from './component-options.ts';
+import { exitWatch } from './exit-watch.ts';
 import { featureBucket } from './feature-bucket.ts';
 import { heartbeat, heartbeatMilliseconds, sourceWatch } from './heartbeat.ts';
 import type { CommsOptions, FromComms, ToComms } from './messages.ts';
@@ -79,8 +80,10 @@ const served = servedPacks(features, patience);
 /** The job's feature store, which the welcome may replace with a bucket. */
 let packs: PackStore = served;
 const post = (message: FromComms, transfer: ArrayBuffer[] = []): void => compute.postMessage(message, transfer);
+const exiting = exitWatch(board, killProcess);
 const fail = ({ code, message }: ThawError): void => {
   log.error({ code }, message);
+  exiting.start();
   post({ kind: 'fatal', code, message });
 };
 
@@ -109,6 +112,7 @@ const session = createSession(
     directive(directive) {
       log.info({ term: directive.term, revision: directive.revision, work: directive.work }, 'directive');
       Atomics.store(fence, 0, directive.revision);
+      if (directive.finish) exiting.start();
       post({ kind: 'directive', directive });
     },
     samplesRecovered: () => downloads?.forgetUnavailable(),
@@ -144,6 +148,7 @@ const awaitedSource = sourceWatch(board, () =>
   transfers.isBusy() ? 'the bucket' : coordinatorCalls.isBusy ? 'the coordinator' : '',
 );
 const heartbeats = setInterval(() => {
+  exiting.beat();
   const source = awaitedSource();
   const facts = {
     waitingFor: waitingFor || source,
