@@ -112,6 +112,8 @@ export class CoordinatorProcess {
     const names = this.#world.chance('names');
     const runToken = names.hex(16);
     this.state = { ...stored, term: stored.term + 1, coordinatorId: names.hex(16) };
+    // A restored job may repeat the extraction pass, which uses more trainers. A real launcher follows the job's status.
+    this.#world.time.after(10_000, () => this.#world.launcher.fill(0));
     if (takesOver && stored.eventSequence > 0) {
       this.#takeOver(stored);
       return;
@@ -123,8 +125,6 @@ export class CoordinatorProcess {
     }
     const found = this.#housekeeping.takeUp(stored);
     this.start({ kind: 'restored', plan: scenario.plan, runToken, isSameProcess: false, ...found });
-    // A resumed run may repeat the extraction pass, for which it starts more trainers than the stopped one had left.
-    this.#world.time.after(10_000, () => this.#world.launcher.fill(0));
   }
 
   #takeOver(stored: JobState): void {
