@@ -77,8 +77,8 @@ export function usefulMembers(state: MembershipState): readonly Member[] {
 }
 
 /**
- * Null if all `useful` members train. The size is chosen for the retained members, because the useful ones depend on who
- * trains: a size that followed them could drop the fast members, make the stragglers useful again, and never settle.
+ * The limit on the group's size, or null if all `useful` members can train. It is computed from the number of retained members.
+ * The number of useful ones depends on the current group, so a limit based on it could alternate between two groups forever.
  */
 function limitOf(state: MembershipState, useful: readonly Member[]): GroupSize | null {
   const size = state.directive && limitedGroup(state, retainedMembers(state).length);

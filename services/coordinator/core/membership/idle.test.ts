@@ -82,7 +82,7 @@ function settledGroup(seconds: number[], slowdowns: number[]) {
 
 const heldState = { appliedStep: 1, sums: null };
 
-test('idling a straggler does not shrink the group to a slower trainer, which would call the straggler back', () => {
+test('the fastest trainer keeps training after a straggler becomes idle', () => {
   assert.deepEqual(settledGroup([10, 20, 5], [3, 50, 1]), [0, 2]);
 });
 
