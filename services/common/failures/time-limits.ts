@@ -40,7 +40,7 @@ export const timeLimits: readonly TimeLimit[] = [
     verdict: '`TrainerHung`',
   },
   {
-    wait: 'A GPU call of a trainer that loads, of a compilation check, or of an inference process',
+    wait: 'A GPU call of a trainer that loads or has to exit, of a compilation check, or of an inference process',
     seconds: hangTimeout.aloneSeconds,
     grows: true,
     verdict:
@@ -55,11 +55,6 @@ export const timeLimits: readonly TimeLimit[] = [
     wait: 'A compilation check or an inference process that is blocked, uses no CPU and does not compile',
     seconds: hangTimeout.aloneSeconds,
     verdict: 'As in the previous row',
-  },
-  {
-    wait: 'A GPU call of a trainer that was released, or whose job or session has ended',
-    seconds: hangTimeout.aloneSeconds,
-    verdict: '`TrainerHung`. The trainer kills its own process. A call that may compile has the longer limit.',
   },
   {
     wait: 'The exit of a killed process',

@@ -2,14 +2,13 @@
 // coordinator no longer watches such a trainer, whose process would otherwise hold its GPU forever.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { hangTimeout } from '@thaw/common/failures/time-limits.ts';
-import { heartbeatMilliseconds } from './heartbeat.ts';
+import { hangDetector } from '../watchdog/hang-detector.ts';
 import type { ProgressBoard } from './progress-board.ts';
 
 export interface ExitWatch {
   /** Call it when the trainer has to exit. */
   start(): void;
-  /** Call it once per heartbeat. It counts heartbeats, so the time in which the process is paused does not count. */
+  /** Call it once per second. */
   beat(): void;
 }
 
@@ -17,8 +16,9 @@ export function exitWatch(
   board: Pick<ProgressBoard, 'get' | 'isCompiling'>,
   onHang: (error: ThawError) => void,
 ): ExitWatch {
+  const detect = hangDetector();
   let isStarted = false;
-  let seen = { call: 0, isCompiling: false, seconds: 0 };
+  let turns = 0;
   return {
     start() {
       isStarted = true;
@@ -26,10 +26,10 @@ export function exitWatch(
     beat() {
       if (!isStarted) return;
       const [call, isCompiling] = [board.get('deviceCall'), board.isCompiling()];
-      const isSame = call > 0 && call === seen.call && isCompiling === seen.isCompiling;
-      seen = { call, isCompiling, seconds: isSame ? seen.seconds + heartbeatMilliseconds / 1000 : 0 };
-      if (seen.seconds < (isCompiling ? hangTimeout.compilingSeconds : hangTimeout.aloneSeconds)) return;
-      onHang(new ThawError('TrainerHung', `hung while exiting: the GPU has not responded for ${seen.seconds} s`));
+      const kind = call === 0 ? 'none' : isCompiling ? 'compilation' : 'call';
+      // A compilation counts as a separate call. `turns` always advances, so only GPU calls have a limit.
+      const found = detect({ kind, calls: isCompiling ? -call : call, turns: ++turns, cpuMicroseconds: 0 });
+      if (found !== null) onHang(new ThawError('TrainerHung', `hung while exiting: ${found}`));
     },
   };
 }
