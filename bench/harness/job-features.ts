@@ -1,6 +1,7 @@
 // Opens the feature source of a job's first stage in this process, as a trainer does.
 
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
+import { widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
 import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
 import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
@@ -28,7 +29,7 @@ export async function openFeatures(prepared: PreparedJob, cacheDirectory: string
   const { engine } = network;
   const { engineClass } = engine;
   const { source } = stageFeatures({ ...network, context, engineClass, store, counts, board, log }).open(
-    { index: 0, stages: job.stages },
+    { index: 0, stages: job.stages, cuts: widestCuts(context.graph, job.stages) },
     { program, previousTask: null },
     { checkCanceled: async () => undefined, onFull: () => undefined },
   );

@@ -2,11 +2,9 @@
 
 import type { Graph } from '@thaw/graph/graph.ts';
 import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
-import { stageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
-import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
-import { partitionFor } from '@thaw/graph/stages/partition.ts';
 import { withBlocksBySize, withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { stageParts } from '@thaw/graph/stages/stage-parts.ts';
 import { chosenModel, largestCandidate } from '@thaw/job/chosen-model.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
@@ -14,14 +12,7 @@ import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 export function stageTensors(graph: Graph, stage: ResolvedStage): Omit<PreparedStage, 'stage' | 'plan' | 'warnings'> {
   const { tensors, layers } = selectTrainable(graph, withBlocksBySize(stage, graph, 'largest').select);
   // The ranking is not known yet, so assume that any block may be trained.
-  const deepest = withEveryBlock(stage, graph);
-  const statistics = stageStatistics(graph, deepest);
-  const changing = selectTrainable(graph, deepest.select).tensors.map(({ name }) => name);
-  const partition = partitionFor(
-    stageGraph(graph, stage),
-    [...changing, ...statisticsNames(statistics.moved)],
-    stage.boundary,
-  );
+  const { statistics, partition } = stageParts(graph, withEveryBlock(stage, graph));
   return { trainable: tensors, layers, statistics, partition };
 }
 

@@ -14,7 +14,7 @@ import type { Search } from '@thaw/datasets/near-duplicates/background-search.ts
 import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/graph/adapters/merge-adapters.ts';
 import { withoutPackedAttention } from '@thaw/graph/packed-attention.ts';
-import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
+import { stageGraph } from '@thaw/graph/stages/stage-parts.ts';
 import { foldStandardization, withoutStandardization } from '@thaw/graph/standardization.ts';
 import { chosenModel, seededWeights } from '@thaw/job/chosen-model.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';

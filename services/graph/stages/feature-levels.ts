@@ -3,12 +3,10 @@
 // on a key that includes the weights, so a wrong forecast costs time but never changes results.
 
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
-import { withoutAdapters } from '../adapters/adapters.ts';
 import type { Graph, Partition } from '../graph.ts';
-import { stageStatistics, statisticsNames } from './batch-statistics.ts';
-import { partitionFor } from './partition.ts';
 import { withEveryBlock } from './ranked.ts';
-import { selectionProblem, selectTrainable } from './select.ts';
+import { selectionProblem } from './select.ts';
+import { type StageShape, stageParts } from './stage-parts.ts';
 
 /** A stage's cache boundary and the layers that it changes. */
 export interface StageCut {
@@ -24,25 +22,17 @@ export interface StageCut {
   readonly readsCopies: boolean;
 }
 
-/** The graph that a stage runs. */
-export function stageGraph(graph: Graph, { skipsAdapters }: Pick<ResolvedStage, 'skipsAdapters'>): Graph {
-  return skipsAdapters ? withoutAdapters(graph) : graph;
-}
-
+/** `graph` is the job's model, with the layers of all stages. */
 export function stageCuts(
   graph: Graph,
-  stages: readonly Pick<
-    ResolvedStage,
-    'select' | 'batchNorm' | 'skipsAdapters' | 'boundary' | 'views' | 'readsCopies'
-  >[],
+  stages: readonly (StageShape & Pick<ResolvedStage, 'views' | 'readsCopies'>)[],
 ): StageCut[] {
   return stages.map((stage) => {
-    const { tensors } = selectTrainable(graph, stage.select);
-    const { moved } = stageStatistics(graph, stage);
-    const names = new Set([...tensors.map(({ name }) => name), ...statisticsNames(moved)]);
+    const { changing, partition } = stageParts(graph, stage);
+    const names = new Set(changing);
     const trains = graph.layers.filter(({ weights }) => weights.some(({ name }) => names.has(name)));
     return {
-      partition: partitionFor(stageGraph(graph, stage), [...names], stage.boundary),
+      partition,
       trained: new Set(trains.map(({ path }) => path)),
       entersChanged: stage.batchNorm === 'adapt',
       isSeparate: stage.skipsAdapters === true,

@@ -7,9 +7,9 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
-import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
+import { widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
-import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { stageGraph, stageParts } from '@thaw/graph/stages/stage-parts.ts';
 import { storesFeatures } from '@thaw/graph/stored-features.ts';
 import { noFeatureCounts, samplesComputed } from '@thaw/trainer/cache/feature-counts.ts';
 import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
@@ -42,7 +42,7 @@ export async function frozenFeatures(
       for (const { id, reason } of samples) notify({ kind: 'badSample', id, reason });
     },
   });
-  const trainable = selectTrainable(graph, stage.select).tensors.map(({ name }) => name);
+  const { trainable } = stageParts(graph, stage);
   const blockSeconds: number[] = [];
   const options = programOptions(context, { trainable, microBatch: stage.microBatch }, stage);
   const model = timed(loaded.model, blockTimer(blockSeconds, job.trainers.gpus > 0));
@@ -59,9 +59,10 @@ export async function frozenFeatures(
   };
   const factory = stageFeatures({ ...loaded, model, context, engineClass, store, counts, board, log });
   const callbacks = { checkCanceled, onFull: () => undefined };
+  const position = { index: 0, stages: [stage], cuts: widestCuts(subject.graph, [stage]) };
   const source = job.model.search
     ? factory.openSearch(callbacks).all
-    : factory.open({ index: 0, stages: [stage] }, { program, previousTask: null }, callbacks).source;
+    : factory.open(position, { program, previousTask: null }, callbacks).source;
   await source.fill(refs);
   const blockSize = blockSizeOf(graph);
   const rows: (Float32Array | null)[] = [];

@@ -7,9 +7,8 @@ import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
-import { stageStatistics } from '@thaw/graph/stages/batch-statistics.ts';
 import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
-import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { stageParts } from '@thaw/graph/stages/stage-parts.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
@@ -87,11 +86,10 @@ async function measureStage(
 ): Promise<MeasuredStage> {
   const { context, model } = stageModel({ context: planned, model: loaded.model }, stage);
   // Until blocks are ranked, a stage may train all of them.
-  const deepest = withEveryBlock(stage, context.graph);
-  const trainable = selectTrainable(context.graph, deepest.select).tensors.map(({ name }) => name);
-  const statistics = stageStatistics(context.graph, deepest).moved;
+  const { trainable, statistics } = stageParts(context.graph, withEveryBlock(stage, context.graph));
   const { microBatch } = stage;
-  const program = model.stageProgram(programOptions(context, { trainable, microBatch, statistics }, stage));
+  const shape = { trainable, microBatch, statistics: statistics.moved };
+  const program = model.stageProgram(programOptions(context, shape, stage));
   const { boundaryFloats } = program.partition;
   const rows = refs.slice(0, microBatch);
   const batch = microBatchOf(context, {

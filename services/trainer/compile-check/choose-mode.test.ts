@@ -88,7 +88,7 @@ it('from Blackwell on, fused attention is offered only if no stage has a backwar
   const modesFor = (...trainable: string[]) => {
     const backwardLayers = backwardLayersOf(
       graph,
-      trainable.map((selector) => ({ select: [selector] })),
+      trainable.map((selector) => ({ select: [selector], batchNorm: 'frozen' })),
     );
     return Promise.all(['8.0', '9.0', '10.0', '12.0'].map((gpu) => chosen(async () => ({}), { backwardLayers }, gpu)));
   };

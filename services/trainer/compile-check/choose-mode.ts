@@ -4,12 +4,10 @@
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { isFusableAttention } from '@thaw/graph/layers/attention.ts';
-import { partitionFor } from '@thaw/graph/stages/partition.ts';
 import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
-import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { type StageShape, stageParts } from '@thaw/graph/stages/stage-parts.ts';
 import { type CompileChoice, type CompileMode, capabilityOf, compileModesFor } from '@thaw/job/compilation.ts';
 import type { MatmulPrecision } from '@thaw/job/resolved-job.ts';
-import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { disagreement, type Quantity } from './quantities.ts';
 
 export interface Trial {
@@ -59,15 +57,8 @@ export function candidateModes(
 }
 
 /** The suffixes of all stages. Any block may become one of those that `ranked(n)` selects. */
-export function backwardLayersOf(
-  graph: Graph,
-  stages: readonly Pick<ResolvedStage, 'select' | 'boundary'>[],
-): string[] {
-  return stages.flatMap((planned) => {
-    const stage = withEveryBlock(planned, graph);
-    const trainable = selectTrainable(graph, stage.select).tensors.map(({ name }) => name);
-    return partitionFor(graph, trainable, stage.boundary).suffix;
-  });
+export function backwardLayersOf(graph: Graph, stages: readonly StageShape[]): string[] {
+  return stages.flatMap((stage) => stageParts(graph, withEveryBlock(stage, graph)).partition.suffix);
 }
 
 /** Returns the trial, or why it failed. A lack of memory may be another process's fault, so it gets a second attempt. */

@@ -3,11 +3,10 @@
 
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { partitionIn } from '@thaw/graph/length-buckets.ts';
-import { stageStatistics, statisticsLayout, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { statisticsLayout, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { prefixComputes } from '@thaw/graph/stages/feature-levels.ts';
-import { partitionFor } from '@thaw/graph/stages/partition.ts';
 import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
-import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { stageParts } from '@thaw/graph/stages/stage-parts.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import { type ResolvedStage, regularStages } from '@thaw/schedule/resolved-stage.ts';
@@ -53,9 +52,10 @@ export async function tryStages(planned: JobModel, loadBlock: LoadBlock): Promis
 
 /** Opens the stage's program on a model with few blocks. */
 function openShortened({ context: whole, model: loaded }: JobModel, stage: ResolvedStage) {
-  const trained = new Set(selectTrainable(whole.graph, stage.select).tensors.map(({ name }) => name));
-  const moved = new Set(statisticsNames(stageStatistics(whole.graph, stage).moved));
-  const suffix = new Set(partitionFor(whole.graph, [...trained, ...moved], stage.boundary).suffix);
+  const parts = stageParts(whole.graph, stage);
+  const trained = new Set(parts.trainable);
+  const moved = new Set(statisticsNames(parts.statistics.moved));
+  const suffix = new Set(parts.partition.suffix);
   const graph = withoutRepeatedBlocks(whole.graph, ({ path, weights }) => ({
     isChanging: weights.map(({ name }) => trained.has(name) || moved.has(name)),
     isInSuffix: suffix.has(path),

@@ -2,7 +2,6 @@
 
 import { spreadOver } from '@thaw/common/data/evaluation-parts.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
-import { hasPretrainedPrefix, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { checkedTestStride } from '@thaw/job/remote-data.ts';
 import { fitsOnValidation } from '@thaw/job/total-test-views.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
@@ -76,9 +75,8 @@ export function passRefs(
   readsAllTests = false,
 ): SampleRef[] {
   const { context, directive } = work;
-  const { job, graph, shards } = context;
-  const cuts = widestCuts(graph, job.stages.slice(0, directive.stage + 1));
-  if (!hasPretrainedPrefix(cuts, directive.stage)) return [];
+  const { job, shards } = context;
+  if (!work.runtime.hasPretrainedPrefix) return [];
   const rows = Uint32Array.from([...shards.keys()].flatMap((shard) => cachedRows(work, [shard])));
   const testStride = readsAllTests ? 1 : checkedTestStride(job, whole.manifest.sets.test.ids.length);
   const evaluated = evaluationRefs(context, work.runtime.stage).filter(

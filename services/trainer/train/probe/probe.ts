@@ -13,10 +13,10 @@ import type { LabelColumn } from '@thaw/common/labels/label.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
-import { type StageStatistics, stageStatistics } from '@thaw/graph/stages/batch-statistics.ts';
+import type { StageStatistics } from '@thaw/graph/stages/batch-statistics.ts';
 import { stageCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
-import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { stageParts } from '@thaw/graph/stages/stage-parts.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { InputBlock } from '../../cache/input-level.ts';
@@ -206,8 +206,7 @@ interface StageShape {
  */
 function shapeOf({ graph }: JobContext, stage: ResolvedStage): StageShape {
   const { microBatch } = stage;
-  const trainable = selectTrainable(graph, stage.select).tensors.map(({ name }) => name);
-  const statistics = stageStatistics(graph, stage);
+  const { trainable, statistics } = stageParts(graph, stage);
   const measured = [statistics.moved, statistics.adapted].map(({ entries }) => entries.map(({ path }) => path));
   const name = JSON.stringify([
     microBatch,

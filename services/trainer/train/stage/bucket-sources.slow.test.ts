@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { contextOfJob } from '@thaw/inference/process/measure-times.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
@@ -53,7 +54,7 @@ async function openStage(test: TestContext, changes: Fields, { memoryBytes = 2 *
   const counts = noFeatureCounts();
   const { engineClass } = loaded.engine;
   const features = stageFeatures({ ...loaded, context, engineClass, store, counts, board, log: { info() {} } }).open(
-    { index: 0, stages },
+    { index: 0, stages, cuts: widestCuts(context.graph, stages) },
     { program, previousTask: null },
     { checkCanceled: async () => undefined, onFull: () => undefined },
   );

@@ -98,7 +98,11 @@ async function through(boundaries: readonly Boundary[], given: Given = {}) {
       startFeatures: () => () => run({ from: null, targets: [partition] }),
     } as unknown as StageProgram;
     const callbacks = { checkCanceled: async () => undefined, onFull: () => undefined };
-    const { source, dispose } = factory.open({ index, stages }, { program, previousTask: null }, callbacks);
+    const { source, dispose } = factory.open(
+      { index, stages, cuts: stageCuts(graph, stages) },
+      { program, previousTask: null },
+      callbacks,
+    );
     await source.fill([sample]);
     await source.prepare([sample]);
     seen.row = [...source.rows([sample], 1).features];

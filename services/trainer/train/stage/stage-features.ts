@@ -82,8 +82,8 @@ export interface StageFeaturesFactory {
 export interface StagePosition {
   readonly index: number;
   readonly stages: readonly ResolvedStage[];
-  /** The model with the layers of all stages, if this stage runs without some of them. */
-  readonly graph?: Graph;
+  /** One for each stage. */
+  readonly cuts: readonly StageCut[];
 }
 
 export interface StagePrograms {
@@ -153,7 +153,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
     },
     open(position, { model = options.model, program, previousTask }, callbacks) {
       const { graph } = model;
-      const cuts = widestCuts(position.graph ?? graph, position.stages);
+      const { cuts } = position;
       const { known, toCome } = relatedBoundaries({ job, graph }, cuts, position.index, program.partition);
       const hasPrefix = prefixComputes(program.partition);
       const input = stageInput(

@@ -2,9 +2,8 @@
 // skips the adapters. All variants share the engine's weights.
 
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
-import type { Graph } from '@thaw/graph/graph.ts';
 import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
-import { stageGraph } from '@thaw/graph/stages/feature-levels.ts';
+import { stageGraph } from '@thaw/graph/stages/stage-parts.ts';
 import { chosenModel, seededWeights } from '@thaw/job/chosen-model.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { EngineModel } from '../../engine/engine.ts';
@@ -15,17 +14,13 @@ export interface JobModel {
   readonly model: EngineModel;
 }
 
-/** The engine caches programs by the identity of their graph. */
-const graphsWithoutAdapters = new WeakMap<Graph, Graph>();
-
 /** Sharding hashes every sample's ID, so the shards of each stage are kept, by its name. */
 const shardsOfStages = new WeakMap<JobContext['shards'], Map<string, JobContext['shards']>>();
 
 export function stageModel({ context: whole, model }: JobModel, stage: ResolvedStage): JobModel {
   const context = withStageShards(whole, stage);
   if (!stage.skipsAdapters) return { context, model };
-  const graph = graphsWithoutAdapters.get(context.graph) ?? stageGraph(context.graph, stage);
-  graphsWithoutAdapters.set(context.graph, graph);
+  const graph = stageGraph(context.graph, stage);
   return { context: { ...context, graph }, model: model.onGraph(graph) };
 }
 

@@ -6,9 +6,11 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import { prefault } from '@thaw/common/tensors/prefault.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { boundaryGrids, type Grid, inputGrids } from '@thaw/graph/grid.ts';
-import { type StageStatistics, stageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { type StageStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { hasPretrainedPrefix, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { withRanked } from '@thaw/graph/stages/ranked.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
+import { stageParts } from '@thaw/graph/stages/stage-parts.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { stageStepsMax, stepsPerEpoch } from '@thaw/schedule/steps.ts';
@@ -50,6 +52,8 @@ export interface StageRuntime extends TrainingStage {
   readonly stage: ResolvedStage;
   /** The job with the model that this stage runs. */
   readonly context: JobContext;
+  /** Whether the frozen prefix has the pretrained weights, which are the only ones that an extraction pass has. */
+  readonly hasPretrainedPrefix: boolean;
   readonly program: StageProgram;
   readonly features: BatchSource;
   /** Evaluates the previous task; null without retention. */
@@ -239,20 +243,21 @@ function openStage(options: StagesOptions, entry: StageEntry): Current {
   const { context, model } = stageModel(options, stage);
   if (model.device) model.device.caches.trainingBytes = context.stageGpuBytes?.[index] ?? Number.POSITIVE_INFINITY;
   model.writeWeights(settleAverages(state, index));
-  const { program, statistics, trainable } = openProgram({ context, model }, stage, state, reset);
+  const { program, statistics, changing } = openProgram({ context, model }, stage, state, reset);
   const onFull = (fit: StoreFit): void => options.log.warn({ stage: stage.name, ...fit }, fitText(fit));
-  const changing = [...trainable, ...statisticsNames(statistics.moved)];
   const previousTask = context.previousGraph
     ? openPreviousTask(options, context.previousGraph, { stage, changing })
     : null;
+  // The other stages may train layers that this stage's model lacks.
+  const cuts = widestCuts(options.context.graph, stages);
   const features = options.features.open(
-    { index, stages, graph: options.context.graph },
+    { index, stages, cuts },
     { model, program, previousTask },
     { checkCanceled, onFull },
   );
   const parts = { context, model, link, index, stage, statistics, program, previousTask, features, state, changed };
   const step = openStep(parts);
-  const runtime = stageRuntime(parts, step);
+  const runtime = { ...stageRuntime(parts, step), hasPretrainedPrefix: hasPretrainedPrefix(cuts, index) };
   return { index, runtime, step, features, frozenStatistics: copyFrozenStatistics(parts) };
 }
 
@@ -312,7 +317,7 @@ interface RuntimeParts extends Pick<StagesOptions, 'link'> {
   readonly changed: () => void;
 }
 
-function stageRuntime(parts: RuntimeParts, step: TrainingStep): StageRuntime {
+function stageRuntime(parts: RuntimeParts, step: TrainingStep): Omit<StageRuntime, 'hasPretrainedPrefix'> {
   const { context, model, stage, statistics, program, previousTask, features, state, changed } = parts;
   const { layout } = program;
   const hasLocalSteps = localStepsOf(stage) > 1;
@@ -398,13 +403,11 @@ export function previousTaskOf({ previousTask }: StageRuntime): PreviousTaskProg
 
 /** Adds the stage's tensors and running statistics to `state`, and compiles its program. */
 export function openProgram({ context, model }: JobModel, stage: ResolvedStage, state: TrainState, reset: boolean) {
-  const { tensors } = selectTrainable(context.graph, stage.select);
+  const { tensors, trainable, statistics, changing } = stageParts(context.graph, stage);
   enterStage(state, tensors, { ...stage, reset, source: context.source });
-  const statistics = stageStatistics(context.graph, stage);
   holdStatistics(state, statisticsNames(statistics.moved), context.source);
-  const trainable = tensors.map(({ name }) => name);
   const shape = { trainable, microBatch: stage.microBatch, statistics: statistics.moved };
-  return { program: model.stageProgram(programOptions(context, shape, stage)), statistics, trainable };
+  return { program: model.stageProgram(programOptions(context, shape, stage)), statistics, trainable, changing };
 }
 
 /** Cancellation point: yields to the event loop for messages and decoded samples, then checks for a newer directive. */
