@@ -27,6 +27,9 @@ export interface Copies extends CacheFiller, Pick<CachedInput, 'loadRows' | 'nee
   discover(refs: readonly SampleRef[]): Promise<void>;
 }
 
+/** Making copies needs no model, so a CPU trainer too makes many at once. They then share ffmpeg runs. */
+export const copiesAhead = 32;
+
 export function cachedCopies({ key, rowBytes }: Pick<SampleCopies, 'key' | 'rowBytes'>, options: CopyOptions): Copies {
   const level: Level = { key: inputKey(key), name: 'copies', rowBytes, isCopy: true };
   const rows = cachedInput({ ...options, level });
@@ -34,7 +37,8 @@ export function cachedCopies({ key, rowBytes }: Pick<SampleCopies, 'key' | 'rowB
     for (const tier of options.store.tiers) await options.wait(verifyWriters(tier, level, refs, options));
   };
   const loading = { level: null, inputLevel: level, routes: [], boundaryFloats: 0, sampleRows: { ...rows, rowBytes } };
-  const filling = { ...options, ...loading, positionOf: undefined };
+  const { blocksAhead = Math.ceil(copiesAhead / options.blockSize) } = options;
+  const filling = { ...options, ...loading, blocksAhead, positionOf: undefined };
   const filler = cacheFiller(level, new ReadAhead(filling), filling, discover);
   return {
     level,

@@ -147,6 +147,17 @@ export class DecodingShell {
     );
   }
 
+  /**
+   * Stores data that Thaw has made itself, and returns the input options for each. Their number is not limited by the
+   * descriptors. The run must name their format, so that ffmpeg does not probe them for a playlist.
+   */
+  async setOwnInputs(contents: readonly Uint8Array[]): Promise<string[][]> {
+    await this.setInputs();
+    const written = contents.map((content, i) => writeFile(path.join(this.#folder, `video${i}`), content));
+    await Promise.all(written);
+    return contents.map((_, i) => ['-protocol_whitelist', 'file', '-i', `video${i}`]);
+  }
+
   /** Runs ffmpeg. Throws BadSample if the decoder crashes or exceeds a limit. */
   async run(options: readonly string[], limits: RunLimits = {}): Promise<Decoded> {
     const { seconds = this.#limits.seconds, stderrBytes = stderrLengthMax } = limits;

@@ -3,8 +3,9 @@
 
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { DecodingShell } from '../../ffmpeg/decoding-shell.ts';
+import { outputTarget } from '../../ffmpeg/decoding-shell.ts';
 import { decodingShells } from '../../ffmpeg/decoding-shells.ts';
-import { bitexactOptions, firstErrorOf, inputPlaceholder, logOptions, strictOptions } from '../../ffmpeg/ffmpeg-cli.ts';
+import { bitexactOptions, firstErrorOf, logOptions, strictOptions } from '../../ffmpeg/ffmpeg-cli.ts';
 import { RequestBatcher } from '../../ffmpeg/request-batcher.ts';
 import type { ClipFrames } from '../clip-frames.ts';
 import { frameBytesOf, pixelsOut, resizeFilters, sharpScaling } from '../frame-size.ts';
@@ -39,23 +40,67 @@ const targetShares = [1, 0.8, 0.5, 0.2];
 const textureSettings = '8x8dct=1:aq-mode=1:aq-strength=1.4:dct-decimate=0:fast-pskip=0';
 
 /** Throws BadSample if the clip's content is at fault. */
-export function encodeCopy(content: CopyContent): Promise<Uint8Array> {
-  return blamingContent(() => encode(content));
+export async function encodeCopy(content: CopyContent): Promise<Uint8Array> {
+  return (await encoder.submit(content)) ?? blamingContent(() => encodeAlone(content));
 }
 
-function encode({ header, pixels, stored, bytes }: CopyContent): Promise<Uint8Array> {
-  const copy = Buffer.alloc(bytes);
-  const start = copy.write(`${JSON.stringify(header)}\n`);
+/** Starting ffmpeg takes as long as encoding ten small clips, so those share a run. Each has its own encoder. */
+const runLimits = { clipsMin: 7, clipsMax: 32, encodedBytes: 2 ** 21, viewBytes: 5 * 2 ** 20 };
+
+const encoder = new RequestBatcher<CopyContent, Uint8Array>(
+  decodingShells,
+  (shell, contents) => encodeClips(shell, contents, 1),
+  (waiting, shells) => nextRun(waiting, shells, ({ pixels }) => pixels.length / runLimits.encodedBytes),
+);
+
+/** The first request, and those after it whose shares of a run add up to at most 1. A long queue is divided among the shells. */
+function nextRun<Request>(
+  waiting: readonly Request[],
+  shells: number,
+  shareOf: (request: Request) => number,
+): Request[] {
+  const clips = Math.min(runLimits.clipsMax, Math.max(runLimits.clipsMin, Math.ceil(waiting.length / shells)));
+  let total = 0;
+  return waiting.slice(0, clips).filter((request, i) => {
+    total += shareOf(request);
+    return i === 0 || total <= 1;
+  });
+}
+
+function encodeAlone(content: CopyContent): Promise<Uint8Array> {
   return decodingShells.use(async (shell) => {
-    await shell.setInputs(pixels);
     for (const share of targetShares) {
-      const stream = await runOnCopies(shell, encoderOptions(stored, share * (bytes - start)));
-      if (stream.length > bytes - start) continue;
+      const [copy] = await encodeClips(shell, [content], share);
+      if (copy) return copy;
+    }
+    throw new CopyFailure(`the clip's frames do not fit in a copy of ${content.bytes} bytes`);
+  });
+}
+
+/** Aims at `share` of each copy's room. A clip that does not fit gets null. */
+async function encodeClips(shell: DecodingShell, contents: readonly CopyContent[], share: number) {
+  const inputs = await shell.setOwnInputs(contents.map(({ pixels }) => pixels));
+  const clips = contents.map(({ header, stored, bytes }) => {
+    const copy = Buffer.alloc(bytes);
+    return { stored, copy, start: copy.write(`${JSON.stringify(header)}\n`) };
+  });
+  const output = await runOnCopies(shell, [
+    ...['-y', '-filter_threads', '1'],
+    ...clips.flatMap(({ stored: { width, height } }, i) => [
+      ...['-f', 'rawvideo', '-s', `${width}x${height}`, '-r', String(frameRate), ...(inputs[i] as string[])],
+    ]),
+    ...clips.flatMap(({ stored, copy, start }, i) => [
+      ...['-map', `${i}:v`, ...encoderOptions(stored, share * (copy.length - start)), outputTarget(i)],
+    ]),
+  ]);
+  return Promise.all(
+    clips.map(async ({ copy, start }, i) => {
+      const stream = i === 0 ? output : await shell.readOutput(i);
+      if (stream.length > copy.length - start) return null;
       copy.set(stream, start);
       return copy;
-    }
-    throw new CopyFailure(`the clip's frames do not fit in a copy of ${bytes} bytes`);
-  });
+    }),
+  );
 }
 
 function encoderOptions(stored: ClipFrames, bytes: number): string[] {
@@ -63,11 +108,10 @@ function encoderOptions(stored: ClipFrames, bytes: number): string[] {
   const rate = Math.ceil(((1 - bufferShare) * kilobits * frameRate) / totalFrames(stored));
   const limits = `vbv-maxrate=${rate}:vbv-bufsize=${Math.ceil(bufferShare * kilobits)}`;
   return [
-    ...['-f', 'rawvideo', '-s', `${stored.width}x${stored.height}`, '-r', String(frameRate), ...inputPlaceholder()],
-    ...['-filter_threads', '1', ...bitexactOptions, '-c:v', 'libx264', '-preset', 'ultrafast', '-crf', '2'],
+    ...[...bitexactOptions, '-c:v', 'libx264', '-preset', 'ultrafast', '-crf', '2'],
     ...['-x264-params', `${limits}:${textureSettings}:keyint=infinite:cpu-independent=1`],
     // The SEI unit only lists the encoder's settings.
-    ...['-bsf:v', 'filter_units=remove_types=6', '-f', 'h264', 'pipe:1'],
+    ...['-bsf:v', 'filter_units=remove_types=6', '-f', 'h264'],
   ];
 }
 
@@ -77,12 +121,13 @@ interface View {
   readonly wanted: ClipFrames;
 }
 
-/** Starting ffmpeg takes half as long as decoding a view, so a few views share a run. */
-const runViewsMax = 4;
-
-const batcher = new RequestBatcher<View, Buffer>(decodingShells, decodeViews, (waiting) => {
+const batcher = new RequestBatcher<View, Buffer>(decodingShells, decodeViews, (waiting, shells) => {
   const { height, width } = (waiting[0] as View).wanted;
-  return waiting.filter(({ wanted }) => wanted.height === height && wanted.width === width).slice(0, runViewsMax);
+  const alike = waiting.filter(({ wanted }) => wanted.height === height && wanted.width === width);
+  // Up to four views of any size share a run.
+  return nextRun(alike, shells, ({ wanted }) =>
+    Math.min(1 / 4, (totalFrames(wanted) * frameBytesOf(wanted)) / runLimits.viewBytes),
+  );
 });
 
 /** Returns a view as [frames, height, width, 3] RGB bytes. Throws BadSample if the clip's content is at fault. */
@@ -105,11 +150,11 @@ function decodeAlone(view: View): Promise<Buffer> {
 }
 
 async function decodeViews(shell: DecodingShell, views: readonly View[]): Promise<Buffer[]> {
-  await shell.setInputs(...views.map(({ stream }) => stream));
+  const inputs = await shell.setOwnInputs(views.map(({ stream }) => stream));
   const chains = views.map((view, i) => `[${i}:v]${viewFilters(view).join(',')}[view${i}]`);
   const concat = `${views.map((_, i) => `[view${i}]`).join('')}concat=n=${views.length},setpts=N/TB`;
   const output = await runOnCopies(shell, [
-    ...views.flatMap((_, i) => [...strictOptions, '-probesize', '32', '-f', 'h264', ...inputPlaceholder(i)]),
+    ...inputs.flatMap((input) => [...strictOptions, '-probesize', '32', '-f', 'h264', ...input]),
     ...['-filter_complex_threads', '1', '-filter_complex', [...chains, concat].join(';')],
     ...['-threads', '1', '-fps_mode', 'passthrough', ...pixelsOut({})],
   ]);
@@ -168,5 +213,5 @@ async function processControlClip(): Promise<void> {
   const grid = { views: 1, hop: 0, stride: 1 };
   const header = { grid, aspectRatio: 1, colors: colorSpaceOf(''), transfer: null };
   const pixels = Uint8Array.from({ length: 1.5 * stored.width * stored.height * stored.frames }, (_, i) => i % 251);
-  await decodeAlone(viewOf(await encode({ header, pixels, stored, bytes: 2 ** 16 }), stored));
+  await decodeAlone(viewOf(await encodeAlone({ header, pixels, stored, bytes: 2 ** 16 }), stored));
 }
