@@ -1,5 +1,6 @@
 // The facts about a job's model and dataset from which its defaults follow.
 
+import { nominalSize } from '@thaw/common/data/size-factor.ts';
 import type { HeadChoice } from '@thaw/common/schema/head-layer.ts';
 import type { DropoutRates } from '@thaw/graph/dropout.ts';
 import type { StoredFeatures } from '@thaw/graph/stored-features.ts';
@@ -47,3 +48,8 @@ export interface JobFacts extends Pick<RuleContext, 'trace'> {
 
 /** Inputs to stage resolution. Labels are available only after the dataset is read. */
 export type StageFacts = Pick<JobFacts, 'blocks'> & Partial<JobFacts>;
+
+/** The size of the training set, as the rules see it. 0 until the dataset is read. */
+export function trainSizeOf(labels: StageFacts['labels']): number {
+  return nominalSize(labels?.values.length ?? 0);
+}

@@ -11,6 +11,7 @@ import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { correctedStages, type EditedRun } from './corrected-stages.ts';
 import { foldOf } from './fold.ts';
 import type { JobFacts, StageFacts } from './job-facts.ts';
+import { trainSizeOf } from './job-facts.ts';
 import type { ParsedJob } from './parse.ts';
 import { resolveLoss, resolveModel } from './resolve-model.ts';
 import type { ResolvedData, ResolvedJob, ResolvedRetention, ResolvedSplit } from './resolved-job.ts';
@@ -170,7 +171,7 @@ function scheduleFacts(given: JobSpec, facts: StageFacts, overrides: Overrides):
   const microBatch = given.train.microBatch ?? overrides.microBatch ?? batch.microBatch;
   // An unchanged default stays unset, because a stage may have a default of its own.
   const spec = microBatch === batch.microBatch ? given : withTrain({ microBatch });
-  const trainSamples = facts.labels?.values.length || 1;
+  const trainSamples = trainSizeOf(facts.labels) || 1;
   return {
     ...facts,
     ...resolveOptimizer(optimizer),

@@ -1,6 +1,7 @@
 // Decides whether a job compiles its backbone. The choice affects the weights, so it follows from the job alone, and never
 // from the GPU, the number of trainers or the cache. Changing it needs a new version of `spec.defaults`. Pure.
 
+import { nominalSize } from '@thaw/common/data/size-factor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { supportsBuckets } from '@thaw/graph/length-buckets.ts';
 import { rankedCount } from '@thaw/graph/stages/ranked.ts';
@@ -22,7 +23,7 @@ export function jobRepaysCompilation(planned: Planned): boolean {
     isCovered &&
     job.trainers.gpus > 0 &&
     isVerifiable(graph) &&
-    jobMacs(planned) * sharePerShape(planned) >= repayingMacsMin
+    nominalSize(jobMacs(planned)) * sharePerShape(planned) >= repayingMacsMin
   );
 }
 

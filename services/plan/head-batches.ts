@@ -1,6 +1,7 @@
 // Merges the shards of a head stage into as few micro-batches as fit, at the same batch size (ADR 52). The choice affects
 // the weights, so it depends neither on the trainers nor on their device. Changing a limit needs a new `spec.defaults`. Pure.
 
+import { nominalSize } from '@thaw/common/data/size-factor.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
 import { stepMacs } from '@thaw/models/mac-count.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
@@ -33,7 +34,7 @@ export function withMergedShards({ job, graph, manifest }: Planned, planned: Pre
   const shardsMin = Math.max(
     (batch * sampleBytes) / batchBytesMax,
     (batch * sampleMacs) / batchMacsMax,
-    (samples * sampleBytesAt(graph, partition)) / shardBytesMax,
+    (nominalSize(samples) * sampleBytesAt(graph, partition)) / shardBytesMax,
   );
   const counts = Array.from({ length: shards }, (_, i) => i + 1);
   const merged = counts.find((count) => count >= shardsMin && shards % count === 0) ?? shards;

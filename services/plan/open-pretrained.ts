@@ -1,6 +1,7 @@
 // Loads a job's pretrained model and adapts its input to the job's samples.
 
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { nominalSize } from '@thaw/common/data/size-factor.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
@@ -91,7 +92,7 @@ async function withFrames(
   { preprocessing = {}, largeDatasetSize, keepsCrop }: ModelSource,
   { countTrainSamples, trace }: PretrainedOptions,
 ): Promise<JobSpec> {
-  const trainClips = (largeDatasetSize && (await countTrainSamples?.())) || 0;
+  const trainClips = nominalSize((largeDatasetSize && (await countTrainSamples?.())) || 0);
   return applyRules(frameRules, spec, {
     spec,
     trace,

@@ -6,6 +6,7 @@ import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import { evaluationPartCount } from '@thaw/common/data/evaluation-parts.ts';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { searchSamples } from '@thaw/common/data/search-samples.ts';
+import { nominalSize } from '@thaw/common/data/size-factor.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { boundedText } from '@thaw/common/errors/thaw-error.ts';
 import { chunkCount } from '@thaw/common/features/chunk-count.ts';
@@ -63,7 +64,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     trainersMin: job.trainers.min,
     trainersMax: job.trainers.max,
     ...(job.trainers.autoscaleMax !== undefined && { autoscaleMax: job.trainers.autoscaleMax }),
-    ...(rows >= earlyStartSamplesMin[modality.opensFiles ? 'videos' : 'others'] && { startsEarly: true }),
+    ...(nominalSize(rows) >= earlyStartSamplesMin[modality.opensFiles ? 'videos' : 'others'] && { startsEarly: true }),
     chunks: chunkCount(rows, blockSizeOf(graph)),
     ...headSearchPlan(planned),
     stages: stages.map(({ plan }) => plan),

@@ -26,6 +26,7 @@ import { rankableBlocks } from '@thaw/graph/stages/ranked.ts';
 import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import { jobDigest } from '@thaw/job/job-digest.ts';
 import type { JobFacts } from '@thaw/job/job-facts.ts';
+import { trainSizeOf } from '@thaw/job/job-facts.ts';
 import { lossMaskStats } from '@thaw/job/loss-mask-stats.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
 import { type Overrides, resolveJob } from '@thaw/job/resolve.ts';
@@ -167,7 +168,7 @@ function withRecipe(parsed: ParsedJob, { source, trunk }: Pretrained, facts: Job
     spec: given,
     trunk,
     isDetector: source.detectorClasses !== undefined,
-    trainSamples: facts.labels.values.length,
+    trainSamples: trainSizeOf(facts.labels),
   };
   const recipe: Recipe = { ...applyRules(denseRules, given, known), augment: facts.samples.augment };
   const { augment, search, ...spec } = applyRules(recipeRules, recipe, known);

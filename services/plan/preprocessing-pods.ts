@@ -2,6 +2,7 @@
 // choice does not affect the weights. It uses no measured time, so that `thaw plan` and the coordinator agree. Pure.
 
 import { downloadScratchBytes } from '@thaw/common/data/download-budget.ts';
+import { nominalSize } from '@thaw/common/data/size-factor.ts';
 import { chunkCount } from '@thaw/common/features/chunk-count.ts';
 import { bucketRetrySecondsDefault } from '@thaw/common/network/retry-deadline.ts';
 import { coresInQuantity } from '@thaw/common/text/byte-quantity.ts';
@@ -64,7 +65,7 @@ export function podCoresOf({ preprocessing }: PreparedJob): number {
 
 /** The pods get twice the cores that the trainers would have, so that the job also ends sooner. */
 function advisedPods(prepared: PreparedJob, trainers: number): number {
-  const samples = prepared.plan.samples.train + prepared.plan.samples.validation;
+  const samples = nominalSize(prepared.plan.samples.train + prepared.plan.samples.validation);
   const { coresPerTrainer } = defaultTopology;
   const seconds = samples * (typicalCopySeconds(prepared)?.making ?? 0);
   if (seconds / coresPerTrainer < workSecondsMin.gpu) return 0;

@@ -121,6 +121,7 @@ const mayUseEnvironment = new Set([
   'services/common/environment/tensorflow-library.ts',
   'services/common/environment/ffmpeg-program.ts',
   // Tests shorten a limit in every process of a job.
+  'services/common/data/size-factor.ts',
   'services/common/failures/time-limits.ts',
   // Passes the calling program's environment to the command.
   'services/api/command.ts',

@@ -2,6 +2,7 @@
 
 import { groupBy } from './group-by.ts';
 import type { DataManifest } from './manifest.ts';
+import { actualSize } from './size-factor.ts';
 
 export interface SearchSample {
   readonly set: 'train' | 'validation';
@@ -29,7 +30,7 @@ export function searchSamples({ sets }: Pick<DataManifest, 'sets'>): SearchSampl
     .sort((a, b) => b.length - a.length)
     .slice(0, searchedClassesMax)
     .reverse();
-  let left = samplesMax;
+  let left = actualSize(samplesMax);
   return classes.flatMap((members, position) => {
     // Small classes come first, and leave the rest of their share to the others.
     const count = Math.min(members.length, Math.floor(left / (classes.length - position)));

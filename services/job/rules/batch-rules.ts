@@ -2,6 +2,7 @@
 
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { StageFacts } from '../job-facts.ts';
+import { trainSizeOf } from '../job-facts.ts';
 import { baseShards } from '../schema/data.ts';
 import type { JobSpec } from '../schema/job.ts';
 import { fineTuningBatch, hasFineTuningStage } from './fine-tuning-stage.ts';
@@ -50,9 +51,9 @@ export const batchRules: readonly Rule<Batch, BatchFacts>[] = [
       const { spec, labels } = facts;
       if (!labels || !objectiveOf(spec.task).linearProbe || spec.train.schedule?.stages || spec.train.microBatch)
         return batch;
-      const isFineTuned = hasFineTuningStage(spec, labels.values.length) && probeWidthOf(spec, facts) !== undefined;
+      const isFineTuned = hasFineTuningStage(spec, trainSizeOf(labels)) && probeWidthOf(spec, facts) !== undefined;
       const { epochSteps, microBatchMin } = isFineTuned ? fineTuningBatch : { epochSteps: 10, microBatchMin: 2 };
-      const fitted = Math.floor(labels.values.length / (batch.shards * epochSteps));
+      const fitted = Math.floor(trainSizeOf(labels) / (batch.shards * epochSteps));
       return { ...batch, microBatch: Math.min(batch.microBatch, Math.max(microBatchMin, fitted)) };
     },
   },
@@ -73,7 +74,7 @@ export const batchRules: readonly Rule<Batch, BatchFacts>[] = [
       // Micro-batches never shrink in return, because each costs the host a fixed time: one GPU must not get slower.
       return {
         ...batch,
-        shards: batch.shards * 2 ** doublingSamples.filter((samples) => labels.values.length >= samples).length,
+        shards: batch.shards * 2 ** doublingSamples.filter((samples) => trainSizeOf(labels) >= samples).length,
       };
     },
   },

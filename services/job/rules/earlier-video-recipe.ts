@@ -2,6 +2,7 @@
 // stage is the general one of lora-preset.ts.
 
 import type { ClipAugmentation } from '@thaw/tasks/modalities/clips/augment-clip.ts';
+import { trainSizeOf } from '../job-facts.ts';
 import { eachStage, type StageRule } from './stage-draft.ts';
 import { hasVideoLora, manyClipsMin, type RecipeRule } from './video-recipe.ts';
 
@@ -31,7 +32,7 @@ export const earlierVideoRules: readonly RecipeRule[] = [
     sets: "crops from 50% instead of 70% of a frame's area",
     why: 'Adapters can overfit so few clips.',
     apply: (recipe, { labels }) =>
-      recipe.augment === usualAugmentation && labels.values.length < manyClipsMin
+      recipe.augment === usualAugmentation && trainSizeOf(labels) < manyClipsMin
         ? { ...recipe, augment: augmentation(0.5) }
         : recipe,
   },

@@ -7,6 +7,7 @@ import type { HeadLayer } from '@thaw/graph/head.ts';
 import { standardizedFeaturesMax } from '@thaw/graph/standardization.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { StageFacts } from '../job-facts.ts';
+import { trainSizeOf } from '../job-facts.ts';
 import type { JobSpec } from '../schema/job.ts';
 import { presetOf } from '../schema/train.ts';
 import { optionsOf } from './option-rules.ts';
@@ -73,6 +74,6 @@ export function linearProbeBiasRate(width: number): number {
 
 /** The number of features, if the head is a linear probe. */
 export function probeWidthOf(spec: JobSpec, { features = [], labels, ...facts }: StageFacts): number | undefined {
-  const isProbe = isLinearProbe(spec, { ...facts, features, trainSamples: labels?.values.length ?? 0 });
+  const isProbe = isLinearProbe(spec, { ...facts, features, trainSamples: trainSizeOf(labels) });
   return isProbe ? features.at(-1) : undefined;
 }

@@ -1,5 +1,6 @@
 // The rules that need neither the model nor the dataset. They select how those are read.
 
+import { actualSize } from '@thaw/common/data/size-factor.ts';
 import type { JobSpec } from '../schema/job.ts';
 import { hasClips } from './input-rules.ts';
 import type { Rule } from './rule.ts';
@@ -64,7 +65,7 @@ export const optionRules: readonly Rule<JobOptions, { readonly spec: Spec }>[] =
     when: 'Thaw splits a video dataset without given fractions, folds or `repeat`',
     sets: 'at most 10,000 validation and 10,000 test clips',
     why: 'They measure an accuracy to half a point, and the rest can train.',
-    apply: (options, { spec }) => (hasClips(spec) ? { ...options, heldOutMax: 10_000 } : options),
+    apply: (options, { spec }) => (hasClips(spec) ? { ...options, heldOutMax: actualSize(10_000) } : options),
   },
   {
     name: 'animations',

@@ -2,6 +2,7 @@
 // round of local steps, but each micro-batch in a shard of its own, so that the work divides among more GPUs.
 
 import type { StageFacts } from '../job-facts.ts';
+import { trainSizeOf } from '../job-facts.ts';
 import { baseShards, defaultShards } from '../schema/data.ts';
 import { hasClips } from './input-rules.ts';
 import { hasLoraPreset, loraMicroBatch, type MicroBatchFacts } from './lora-preset.ts';
@@ -25,7 +26,7 @@ export const videoShards: Rule<
   yieldsTo: [{ field: 'train.localSteps' }],
   apply: (batch, facts) =>
     batch.shards > baseShards(facts.spec.data) &&
-    overlapsSteps({ ...facts, ...batch, trainSamples: facts.labels?.values.length ?? 0 })
+    overlapsSteps({ ...facts, ...batch, trainSamples: trainSizeOf(facts.labels) })
       ? { ...batch, shards: shardFactor * batch.shards }
       : batch,
 };

@@ -1,5 +1,6 @@
 // The rules for the schedule: a preset is expanded, fitted to the model and the dataset, and scaled to the shards.
 
+import { actualSize } from '@thaw/common/data/size-factor.ts';
 import { allAdapters } from '@thaw/graph/stages/select.ts';
 import { includesWarmup } from '@thaw/schedule/learning-rate.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
@@ -123,8 +124,18 @@ export const stageRules = [...generalRules, ...videoStageRules];
 /** The job file's stages or those of its preset, after all rules. */
 export function stagesOf(facts: ScheduleFacts): readonly ResolvedStage[] {
   const written = (facts.spec.train.schedule?.stages ?? []).map((stage) => resolveStage(stage, facts));
-  return applyRules(videoStageRules, applyRules(generalRules, { stages: written }, headStageFacts(facts)), facts)
-    .stages;
+  const general = applyRules(generalRules, { stages: written }, headStageFacts(facts));
+  return applyRules(videoStageRules, general, facts).stages.map(atActualSize);
+}
+
+function atActualSize(stage: ResolvedStage): ResolvedStage {
+  const { warmupSteps, sampleLimit: limit, subsetValidation: subset } = stage;
+  return {
+    ...stage,
+    warmupSteps: actualSize(warmupSteps),
+    ...(limit && { sampleLimit: { train: actualSize(limit.train), validation: actualSize(limit.validation) } }),
+    ...(subset && { subsetValidation: { ...subset, samples: actualSize(subset.samples) } }),
+  };
 }
 
 /** Packing can turn hundreds of conversations into a few sequences, and learning the response format takes about 100 steps. */

@@ -14,6 +14,7 @@ import type { ClipAugmentation } from '@thaw/tasks/modalities/clips/augment-clip
 import type { ResolvedSamples } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { JobFacts } from '../job-facts.ts';
+import { trainSizeOf } from '../job-facts.ts';
 import type { JobSpec } from '../schema/job.ts';
 import { presetOf } from '../schema/train.ts';
 import { withHeadSamples } from './bounded-head.ts';
@@ -67,7 +68,7 @@ export const videoPreset: RecipeRule = {
     const { model, train } = recipe;
     const isOpen = hasClips(recipe) && !train.schedule?.preset && !train.schedule?.stages;
     const isPretrained = !model.weights?.none && model.adapters?.source === undefined;
-    if (!isOpen || !isPretrained || labels.values.length < 1000 || !canTrainLora(trunk)) return recipe;
+    if (!isOpen || !isPretrained || trainSizeOf(labels) < 1000 || !canTrainLora(trunk)) return recipe;
     return { ...recipe, train: { ...train, schedule: { ...train.schedule, preset: 'lp-lora' } } };
   },
 };
@@ -120,7 +121,7 @@ export const videoRules: readonly RecipeRule[] = [
       // The other presets cache features for the last blocks, which must be known before the pass.
       const suitsSchedule = hasLoraPreset(recipe) || presetOf(train.schedule) === 'linear-probe';
       const isOpen = hasClips(recipe) && allowsLinearProbe(recipe) && suitsSchedule && !hasPretrainedHead;
-      if (!isOpen || labels.values.length < 32) return recipe;
+      if (!isOpen || trainSizeOf(labels) < 32) return recipe;
       const namesLayers = model.cut !== undefined || model.adapters?.layers;
       const cuts = [model.cut ?? defaultCut, ...(namesLayers ? [] : shallowerCuts(trunk))];
       const poolings = poolingsFor(features).filter((pooling) => pooling === (model.pooling ?? pooling));
@@ -134,7 +135,7 @@ export const videoRules: readonly RecipeRule[] = [
     sets: 'an L2 penalty of 1 instead of 0.3 for its probes',
     why: 'The probes then rank the depths as trained heads do.',
     apply: (recipe, { labels }) =>
-      recipe.search && labels.values.length >= 600 ? { ...recipe, search: { ...recipe.search, penalty: 1 } } : recipe,
+      recipe.search && trainSizeOf(labels) >= 600 ? { ...recipe, search: { ...recipe.search, penalty: 1 } } : recipe,
   },
   {
     name: 'safe-depth',
@@ -143,7 +144,7 @@ export const videoRules: readonly RecipeRule[] = [
     sets: "the deepest cut that is within 10 points of the best probe's score",
     why: 'A probe on 2,000 clips underrates blocks that far more clips can adapt.',
     apply(recipe, { labels }) {
-      if (!recipe.search || !hasLoraPreset(recipe) || labels.values.length < manyClipsMin) return recipe;
+      if (!recipe.search || !hasLoraPreset(recipe) || trainSizeOf(labels) < manyClipsMin) return recipe;
       return { ...recipe, search: { ...recipe.search, depthLeadMin: 0.1 } };
     },
   },
