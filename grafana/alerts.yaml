@@ -15,20 +15,21 @@ groups:
           max by (namespace, finetunejob) (thaw_coordinator_operation_info{operation="WaitingForBucket"})
             or max by (namespace, finetunejob) (rate(thaw_trainer_bucket_wait_seconds_total[2m])) > 0.5
 
-      # Exists while no trainer is expected to work: for up to an hour of loading, compiling or exporting, and during
-      # preprocessing, which the coordinator ends if it makes no progress.
+      # Exists while no trainer is expected to work: for up to an hour of loading, compiling or exporting, and while
+      # pods preprocess, which the coordinator ends if it makes no progress.
       - record: thaw:starting_or_exporting
         expr: |
           max by (namespace, finetunejob) (
             (thaw_coordinator_operation_info{operation=~"Starting|Exporting"}
                unless thaw_coordinator_operation_info offset 1h)
-              or thaw_coordinator_operation_info{operation="Preprocessing"})
+              or (thaw_coordinator_operation_info{operation="Preprocessing"}
+                unless on (namespace, finetunejob) thaw_coordinator_trainers_ready > 0))
 
       # Trainer seconds per second while the job computes. Trainers that the coordinator has made idle do not count.
       - record: thaw:trainers_active:rate5m
         expr: |
           sum by (namespace, finetunejob) (rate(thaw_trainer_resource_seconds_total[5m]) or -avg_over_time(thaw_coordinator_trainers_idle[5m])) > 0
-            and on (namespace, finetunejob) thaw_coordinator_operation_info{operation=~"Extracting|Training|Testing"}
+            and on (namespace, finetunejob) thaw_coordinator_operation_info{operation=~"Searching|Preprocessing|Extracting|Training|Validating|Testing"}
 
       # The job fails after bucket.retrySeconds, by default 15 minutes. The alerts that an outage would also trigger
       # are suppressed, so that one cause fires one alert.

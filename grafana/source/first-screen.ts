@@ -9,7 +9,7 @@ import {
 } from '@grafana/grafana-foundation-sdk/common';
 import type { DashboardBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
 import { taskNames } from '@thaw/common/task-names.ts';
-import { type Bottleneck, operations, type Resource } from '@thaw/results/outlook.ts';
+import { type Bottleneck, operations, type Resource, workingOperations } from '@thaw/results/outlook.ts';
 import { isTerminalPhase, phases } from '@thaw/results/phase.ts';
 import { metricRules, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { inState, jobMetric, lastScraped, latest, rate } from './job-queries.ts';
@@ -57,10 +57,7 @@ const state = [
 ].join(' or ');
 
 const stateColors: Readonly<Record<string, string>> = {
-  Preprocessing: 'blue',
-  Extracting: 'blue',
-  Training: 'blue',
-  Testing: 'blue',
+  ...Object.fromEntries(workingOperations.map((one) => [one, 'blue'])),
   'Waiting for trainers': 'yellow',
   'Waiting for bucket': 'red',
   Succeeded: 'green',

@@ -13,6 +13,7 @@ import type { Completion as _thaw_v1_Completion, Completion__Output as _thaw_v1_
 import type { CoordinatorMessage as _thaw_v1_CoordinatorMessage, CoordinatorMessage__Output as _thaw_v1_CoordinatorMessage__Output } from './thaw/v1/CoordinatorMessage.ts';
 import type { Directive as _thaw_v1_Directive, Directive__Output as _thaw_v1_Directive__Output } from './thaw/v1/Directive.ts';
 import type { DirectiveAck as _thaw_v1_DirectiveAck, DirectiveAck__Output as _thaw_v1_DirectiveAck__Output } from './thaw/v1/DirectiveAck.ts';
+import type { Diverged as _thaw_v1_Diverged, Diverged__Output as _thaw_v1_Diverged__Output } from './thaw/v1/Diverged.ts';
 import type { EngineClass as _thaw_v1_EngineClass, EngineClass__Output as _thaw_v1_EngineClass__Output } from './thaw/v1/EngineClass.ts';
 import type { EpochSums as _thaw_v1_EpochSums, EpochSums__Output as _thaw_v1_EpochSums__Output } from './thaw/v1/EpochSums.ts';
 import type { Evaluate as _thaw_v1_Evaluate, Evaluate__Output as _thaw_v1_Evaluate__Output } from './thaw/v1/Evaluate.ts';
@@ -40,6 +41,7 @@ import type { KeptSamples as _thaw_v1_KeptSamples, KeptSamples__Output as _thaw_
 import type { Leaving as _thaw_v1_Leaving, Leaving__Output as _thaw_v1_Leaving__Output } from './thaw/v1/Leaving.ts';
 import type { MemberInfo as _thaw_v1_MemberInfo, MemberInfo__Output as _thaw_v1_MemberInfo__Output } from './thaw/v1/MemberInfo.ts';
 import type { OpenPreprocessingRequest as _thaw_v1_OpenPreprocessingRequest, OpenPreprocessingRequest__Output as _thaw_v1_OpenPreprocessingRequest__Output } from './thaw/v1/OpenPreprocessingRequest.ts';
+import type { PassWork as _thaw_v1_PassWork, PassWork__Output as _thaw_v1_PassWork__Output } from './thaw/v1/PassWork.ts';
 import type { Prefetch as _thaw_v1_Prefetch, Prefetch__Output as _thaw_v1_Prefetch__Output } from './thaw/v1/Prefetch.ts';
 import type { Prepare as _thaw_v1_Prepare, Prepare__Output as _thaw_v1_Prepare__Output } from './thaw/v1/Prepare.ts';
 import type { Prepared as _thaw_v1_Prepared, Prepared__Output as _thaw_v1_Prepared__Output } from './thaw/v1/Prepared.ts';
@@ -90,6 +92,7 @@ export interface ProtoGrpcType {
       CoordinatorMessage: MessageTypeDefinition<_thaw_v1_CoordinatorMessage, _thaw_v1_CoordinatorMessage__Output>
       Directive: MessageTypeDefinition<_thaw_v1_Directive, _thaw_v1_Directive__Output>
       DirectiveAck: MessageTypeDefinition<_thaw_v1_DirectiveAck, _thaw_v1_DirectiveAck__Output>
+      Diverged: MessageTypeDefinition<_thaw_v1_Diverged, _thaw_v1_Diverged__Output>
       EngineClass: MessageTypeDefinition<_thaw_v1_EngineClass, _thaw_v1_EngineClass__Output>
       EpochSums: MessageTypeDefinition<_thaw_v1_EpochSums, _thaw_v1_EpochSums__Output>
       Evaluate: MessageTypeDefinition<_thaw_v1_Evaluate, _thaw_v1_Evaluate__Output>
@@ -117,6 +120,7 @@ export interface ProtoGrpcType {
       Leaving: MessageTypeDefinition<_thaw_v1_Leaving, _thaw_v1_Leaving__Output>
       MemberInfo: MessageTypeDefinition<_thaw_v1_MemberInfo, _thaw_v1_MemberInfo__Output>
       OpenPreprocessingRequest: MessageTypeDefinition<_thaw_v1_OpenPreprocessingRequest, _thaw_v1_OpenPreprocessingRequest__Output>
+      PassWork: MessageTypeDefinition<_thaw_v1_PassWork, _thaw_v1_PassWork__Output>
       Prefetch: MessageTypeDefinition<_thaw_v1_Prefetch, _thaw_v1_Prefetch__Output>
       Prepare: MessageTypeDefinition<_thaw_v1_Prepare, _thaw_v1_Prepare__Output>
       Prepared: MessageTypeDefinition<_thaw_v1_Prepared, _thaw_v1_Prepared__Output>

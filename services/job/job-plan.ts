@@ -282,6 +282,8 @@ export interface RateCheckPlan {
   readonly withinSteps: number;
   /** The stage's peak learning rate before any restart. */
   readonly learningRate: number;
+  /** The loss of a collapsed model, which predicts the labels' frequencies. Absent for losses other than cross-entropy. */
+  readonly labelEntropy?: number;
 }
 
 /** Validation within an epoch, on a fixed subset of the validation set. */

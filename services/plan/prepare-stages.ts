@@ -22,6 +22,7 @@ import { checkStatistics } from './check-statistics.ts';
 import { locateStageField, withJobLocation } from './error-locations.ts';
 import type { SizedJob } from './gpu-memory.ts';
 import { requireGpuTensors } from './gpu-tensors.ts';
+import { labelEntropy } from './label-entropy.ts';
 import { requireCutmixGrid } from './mixing.ts';
 import { sampleCounts } from './plan-job.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
@@ -143,7 +144,9 @@ function stagePlan(
     onEnter,
     ...(onWorse && { onWorse }),
     ...(stage.validatesStart && { validatesStart: true }),
-    ...(stage.mayRestart && { rateCheck: rateCheckPlan(stage, data.shards, perEpoch) }),
+    ...(stage.mayRestart && {
+      rateCheck: { ...rateCheckPlan(stage, data.shards, perEpoch), ...labelEntropy(job.train, manifest) },
+    }),
     ...(ranked !== null && { ranked }),
     ...(stage.sampleLimit && { sampleLimit: { train, validation, validationParts } }),
     ...(stage.isFallback && { isFallback: true }),

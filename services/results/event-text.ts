@@ -5,6 +5,7 @@ import { readingLines } from '@thaw/common/data/data-reading.ts';
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import {
   bytesText,
+  durationText,
   metricValueText,
   plural,
   secondsText,
@@ -107,6 +108,10 @@ export function eventText(event: JobEvent, run: ObservedRun): EventText {
       return endedText(event, run);
     case 'headChosen':
       return prose(`head: ${chosenHeadText(event)}`, 'plain');
+    case 'featuresExtracted':
+      return oneLine(
+        `${event.madeCopies ? 'compact copies and features' : 'features'} took ${durationText(event.seconds)}`,
+      );
     case 'jobReplanned':
       return prose(`with this head, ${event.costNote}`, 'plain');
     case 'blocksRanked':
@@ -234,7 +239,9 @@ function endedText(event: StageEnded, run: ObservedRun): EventText {
 }
 
 export function restartText({ steps, initialLoss, loss, learningRate, nextLearningRate }: StageRestart): string {
-  const rise = `the loss rose from ${metricValueText(initialLoss)} to ${metricValueText(loss)} in ${plural(steps, 'step')}`;
+  const change =
+    loss === undefined ? 'diverged' : `rose from ${metricValueText(initialLoss)} to ${metricValueText(loss)}`;
+  const rise = `the loss ${change} in ${plural(steps, 'step')}`;
   return `${rise}, so the learning rate is ${shortText(nextLearningRate)} instead of ${shortText(learningRate)}`;
 }
 

@@ -275,6 +275,14 @@ export type LogEntry =
     }
   /** The backbone's depth and the head's pooling were chosen. */
   | ({ readonly kind: 'headChosen' } & ChosenHead)
+  /** An extraction pass of ten seconds or more has ended. No epoch's time includes it. */
+  | {
+      readonly kind: 'featuresExtracted';
+      readonly stage: number;
+      readonly seconds: number;
+      /** Whether the pass also made most samples' compact copies. */
+      readonly madeCopies: boolean;
+    }
   /** The chosen depth and pooling have changed the estimated time of unfreezing. */
   | { readonly kind: 'jobReplanned'; readonly costNote: string }
   /** The blocks were ranked for unfreezing. */

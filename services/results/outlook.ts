@@ -1,6 +1,6 @@
 // The names in a job's outlook, which its metrics, its status and the terminal share.
 
-/** What a job is doing. Validation between epochs is part of Training. */
+/** What a job is doing. Searching is the head search. Preprocessing makes compact copies, on pods or on the trainers. */
 export const operations = [
   'Indexing',
   'Starting',
@@ -15,7 +15,19 @@ export const operations = [
   'Failed',
   'Cancelled',
   'Preprocessing',
+  'Searching',
+  'Validating',
 ] as const;
+
+/** The operations in which samples are processed. */
+export const workingOperations: readonly string[] = [
+  'Searching',
+  'Preprocessing',
+  'Extracting',
+  'Training',
+  'Validating',
+  'Testing',
+] satisfies readonly Operation[];
 export type Operation = (typeof operations)[number];
 
 /**

@@ -45,6 +45,8 @@ export interface ShardStep {
   readonly shard: number;
   /** An epoch's first step has samples and no NaN, because a job fails if it skips a whole epoch. */
   readonly startsEpoch?: boolean;
+  /** Set while divergence restarts the stage. */
+  readonly mayDiverge?: boolean | undefined;
 }
 
 /** How many samples the shard has in the step. */
@@ -74,7 +76,8 @@ export function computeGradient(
   // All shards share a factor, so that the loss sometimes rises enough to restart a stage.
   const loss = Math.abs(signed(mixed(step, shard, 5))) * count * 2 ** (mixed(step, 0, 8) % 4);
   const correct = mixed(step, shard, 6) % (count + 1);
-  return { loss, correct };
+  const diverges = place.mayDiverge && !place.startsEpoch && mixed(step, 0, 9) % 5 === 0;
+  return { loss: diverges ? loss + 1e12 : loss, correct };
 }
 
 interface TensorPass extends ShardStep {

@@ -23,7 +23,7 @@ export function simulatedWorkload(rank: TrainerProcess): Workload {
     async make(step, shard) {
       await rank.compute(world.scenario.compute);
       readSample(rank, (step - directive.epochFirstStep) * world.scenario.plan.shards + shard, directive.epoch);
-      const at = { step, shard, startsEpoch: step === directive.epochFirstStep };
+      const at = { step, shard, startsEpoch: step === directive.epochFirstStep, mayDiverge: directive.mayDiverge };
       return { shard, batch: microBatchAt(at), count: samplesOf(at) };
     },
   });

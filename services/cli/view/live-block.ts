@@ -90,7 +90,7 @@ function barLine({ stepInEpoch, stepsInEpoch, pace, paceUnit }: JobProgress__Out
   return [span(done, 'good'), span(open, 'dim'), span(tail)];
 }
 
-/** The bar of preprocessing, feature extraction and the test, which count samples instead of steps. */
+/** The bar of the work outside of epochs, which counts samples instead of steps. */
 function samplesLine({ outlook }: JobProgress__Output, width: number): Line {
   const { samplesDone = 0, samplesPlanned = 0, samplesPerSecond = 0, action = '' } = outlook ?? {};
   const counts = ` ${samplesDone}/${samplesPlanned}`;

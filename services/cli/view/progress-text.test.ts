@@ -57,8 +57,8 @@ test('the port-forwarding command for the live dashboard is printed on its own l
   ]);
 });
 
-test('a progress line shows the time left for the whole job rather than for the current phase', () => {
+test('a progress line shows the time left for the current phase and for the whole job', () => {
   const features = { phase: 'features', phaseTotal: 9, phaseRemainingSeconds: 30 };
-  assert.deepEqual(textOf({}, features).match(/\S+ left/g), ['1:01 left']);
+  assert.deepEqual(textOf({}, features).match(/\S+ left/g), ['0:30 left', '1:01 left']);
   assert.deepEqual(textOf({}, { ...features, remainingSeconds: 0 }).match(/\S+ left/g), ['0:30 left']);
 });

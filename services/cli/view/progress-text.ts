@@ -7,6 +7,7 @@ import {
   describePhase,
   isInEpoch,
   isPreprocessing,
+  isStepping,
   isWaiting,
   percentDone,
   trainersExpected,
@@ -16,9 +17,7 @@ import { plainText } from '@thaw/terminal/display-width.ts';
 
 export function progressText(status: JobStatus__Output): string {
   const { progress, trainersReady } = status;
-  // A line has one estimate: the job's if it is known, otherwise the phase's.
-  const hasTotal = progress && progress.remainingSeconds > 0;
-  const phase = describePhase(hasTotal ? { ...status, progress: { ...progress, phaseRemainingSeconds: 0 } } : status);
+  const phase = describePhase(status);
   const trainers = `${trainersReady}/${trainersExpected(status)} trainers`;
   if (!progress || (isWaiting(status.state) && !isPreprocessing(status))) return plainText(phase);
   const { stage, stages, stageName, epochInStage, epochsInStage, stepInEpoch, stepsInEpoch } = progress;
@@ -28,7 +27,7 @@ export function progressText(status: JobStatus__Output): string {
     `epoch ${epochInStage + 1} of at most ${epochsInStage}`,
     `step ${stepInEpoch}/${stepsInEpoch}`,
     phase,
-    ...(loss > 0 ? [lossSummary({ ...metrics, loss })] : []),
+    ...(loss > 0 && isStepping(progress) ? [lossSummary({ ...metrics, loss })] : []),
     ...(pace > 0 ? [`${rateText(pace)} ${paceUnit}/s`] : []),
   ];
   const bottleneck = describeBottleneck(progress);

@@ -41,7 +41,7 @@ import {
   storeState,
   test,
 } from './stages/progression.ts';
-import { onStopped, onStopValidated } from './stages/within-epoch.ts';
+import { onDiverged, onStopped, onStopValidated } from './stages/within-epoch.ts';
 import { chosenEpoch } from './state/accepted-stages.ts';
 import { unstoredBestEpoch, withStoredBest } from './state/best-epoch.ts';
 import { cacheStage } from './state/cached-stage.ts';
@@ -99,6 +99,7 @@ function reportProblem(state: JobState, work: Work, member: number, report: Repo
       if (report.trained.appliedStep === stopStepOf(work.train)) return null;
       return `reported step ${report.trained.appliedStep} at the end of an epoch that ends with ${stopStepOf(work.train)}`;
     case 'evaluate': {
+      if (report.diverged && work.mayDiverge) return null;
       if (!report.evaluated) return `reported ${report.result}; expected evaluated`;
       const { objective, outputs } = evaluatedModel(state.plan, work.split);
       const samples = state.plan.samples[work.split] ?? 0;
@@ -139,6 +140,8 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
     case 'storeHalted':
       return onHaltStored(state, now, work, results[work.member] as Result);
     case 'evaluate':
+      if (work.mayDiverge && results.some(({ diverged }) => diverged))
+        return onDiverged(state, now, work.mayDiverge.sums);
       if (work.subset) return onStopValidated(state, now, measured(state, 'validation', results), work.subset.sums);
       if (work.split === 'retention') return onPreviousTaskEvaluated(state, now, results);
       if (isBaselineTest(work)) return onSourceTested(state, now, results);
@@ -177,7 +180,9 @@ function onTrained(state: JobState, now: number, train: TrainWork, trained: read
   const difference = describeDivergence(names, trained.map(describeReportedState));
   if (difference) return failWith(state, now, 'StateDiverged', `after step ${lastStep}, ${difference}`);
   const reached = { ...state, cursor: { ...state.cursor, step: lastStep }, resumed: { ...state.resumed, at: null } };
-  if (!isEpochOver) return onStopped(reached, now, trained[0]?.sums ?? noSums);
+  const sums = trained[0]?.sums ?? noSums;
+  if (train.mayDiverge && sums.hasDiverged) return onDiverged(reached, now, sums);
+  if (!isEpochOver) return onStopped(reached, now, sums);
   const epoch = epochRecord(state, now, trained);
   const stage = currentStage(state);
   const changes = {
@@ -198,6 +203,7 @@ function onTrained(state: JobState, now: number, train: TrainWork, trained: read
       secondsByPart: epoch.seconds,
       reducedBytes: epoch.reducedBytes,
     }),
+    train.mayDiverge ? { mayDiverge: { sums } } : {},
   );
 }
 
@@ -209,7 +215,7 @@ function epochRecord(state: JobState, now: number, trained: readonly Trained__Ou
   const [{ sums, stateDigest }] = trained as [Trained__Output];
   const { count, stepsSkipped, learningRate, totals } = sums ?? noSums;
   const total = (name: string): number => (totals[name] ?? 0) / fixedPointScale;
-  const { cursor, directive, plan, passTime } = state;
+  const { cursor, directive, plan } = state;
   const { isCorrect } = evaluatedModel(plan, 'validation').objective.learning;
   const train = directive?.work.kind === 'train' ? directive.work.train : null;
   const steps = train ? train.lastStep - train.epochFirstStep + 1 : 0;
@@ -220,7 +226,8 @@ function epochRecord(state: JobState, now: number, trained: readonly Trained__Ou
   return {
     epoch: cursor.epoch,
     steps,
-    loss: total('loss') / Math.max(count, 1) + penalty,
+    // Only a stage that diverged in its first round has no samples. It has its initial weights again.
+    loss: count > 0 ? total('loss') / count + penalty : (currentStage(state).start?.loss ?? 0),
     penalty,
     ...(isCorrect && { accuracy: total('correct') / Math.max(count, 1) }),
     learningRate,
@@ -228,7 +235,7 @@ function epochRecord(state: JobState, now: number, trained: readonly Trained__Ou
     trainSeconds: (now - cursor.epochStartedAt) / 1000,
     seconds: {
       data: largest('data'),
-      features: largest('features') + (passTime?.epoch === cursor.epoch ? passTime.seconds : 0),
+      features: largest('features'),
       compute: largest('compute'),
       exchange: largest('exchange'),
       apply: largest('apply'),

@@ -60,8 +60,9 @@ function positionMetrics(registry: Registry, coordinator: Coordinator): void {
     'thaw_coordinator_features_ratio',
     'Progress of feature extraction by the frozen layers, 0..1; 1 between passes.',
     () => {
-      const { action = '', samplesDone = 0, samplesPlanned = 0 } = progress()?.outlook ?? {};
-      if (action === 'extracted') return samplesDone / Math.max(1, samplesPlanned);
+      const { operation, action = '', samplesDone = 0, samplesPlanned = 0 } = progress()?.outlook ?? {};
+      const isInPass = action === 'extracted' || (action === 'preprocessed' && state().phase === 'Training');
+      if (isInPass && operation !== 'Searching') return samplesDone / Math.max(1, samplesPlanned);
       return Number(state().isPassOver === true || (progress()?.step ?? 0) > 0);
     },
   );

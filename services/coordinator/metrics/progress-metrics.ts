@@ -42,7 +42,7 @@ export function progressMetrics(registry: Registry, read: () => ProgressReading)
   labeled('thaw_coordinator_operation_info', `1 for the job's operation: ${operations.join(', ')}.`, 'operation');
   labeled('thaw_coordinator_bottleneck_info', `1 for what limits the job: ${bottlenecks.join(', ')}.`, 'bottleneck');
   const done =
-    'Samples that have been listed, preprocessed, extracted, trained on or tested, for the current one of these actions.';
+    'Samples that have been listed, preprocessed, extracted, trained on, validated or tested, or candidate heads that have been scored, for the current one of these actions.';
   labeled('thaw_coordinator_samples_done', done, 'action', 'samplesDone');
   labeled('thaw_coordinator_samples_planned', 'Maximum samples of the current action.', 'action', 'samplesPlanned');
   gauge('thaw_coordinator_samples_per_second', 'Throughput of the current operation.', 'samplesPerSecond');

@@ -37,7 +37,9 @@ export function paceMeter(): PaceMeter {
   let group = { trainers: 0, since: 0 };
 
   const forgetOtherWork = (state: JobState): void => {
-    const current = `${operationOf(state, [])} ${state.cursor.stage} ${searchStepOf(state)}`;
+    const operation = operationOf(state, []);
+    // A stage's steps take as long after a validation as before it.
+    const current = `${operation === 'Validating' ? 'Training' : operation} ${state.cursor.stage} ${searchStepOf(state)}`;
     if (current !== subject) histories.clear();
     subject = current;
     const planned = (state.plan.usualTimes ?? state.plan.engineTimes)?.rowSeconds;

@@ -117,9 +117,11 @@ const phaseTexts: Readonly<Record<string, string>> = {
 
 /** Formats the current phase. Copies and features can take hours on a large dataset, so they show a percentage. */
 function nowText({ phase, phaseRatio, outlook }: CoordinatorProgress): string | undefined {
-  if (outlook?.action === 'preprocessed') {
-    return `copies ${Math.floor((100 * outlook.samplesDone) / Math.max(1, outlook.samplesPlanned))}%`;
-  }
+  const percent = outlook && `${Math.floor((100 * outlook.samplesDone) / Math.max(1, outlook.samplesPlanned))}%`;
+  if (outlook?.action === 'preprocessed') return `copies ${percent}`;
+  if (outlook?.action === 'scored') return `probes ${outlook.samplesDone}/${outlook.samplesPlanned}`;
+  if (outlook?.operation === 'Searching') return `search ${percent}`;
+  if (outlook?.operation === 'Validating') return `validation ${percent}`;
   if (outlook?.operation === 'Exporting') return 'export';
   if (outlook?.operation === 'Testing') return 'test';
   const text = phaseTexts[phase];

@@ -91,8 +91,8 @@ export interface StageRestart {
   readonly steps: number;
   /** The loss at the attempt's start. */
   readonly initialLoss: number;
-  /** The loss that caused the restart, on the latest training samples or on the validation subset. */
-  readonly loss: number;
+  /** The loss that caused the restart, on the latest training samples or on the validation subset. Absent if it diverged. */
+  readonly loss?: number | undefined;
   /** The attempt's peak learning rate. */
   readonly learningRate: number;
   /** The next attempt's peak learning rate. */

@@ -17,17 +17,18 @@ spec:
             (thaw_coordinator_operation_info{operation="WaitingForBucket"})
               or max by (namespace, finetunejob) (rate(thaw_trainer_bucket_wait_seconds_total[2m])) > 0.5
         - record: thaw:starting_or_exporting
-          expr: |
+          expr: >
             max by (namespace, finetunejob) (
               (thaw_coordinator_operation_info{operation=~"Starting|Exporting"}
                  unless thaw_coordinator_operation_info offset 1h)
-                or thaw_coordinator_operation_info{operation="Preprocessing"})
+                or (thaw_coordinator_operation_info{operation="Preprocessing"}
+                  unless on (namespace, finetunejob) thaw_coordinator_trainers_ready > 0))
         - record: thaw:trainers_active:rate5m
           expr: >
             sum by (namespace, finetunejob)
             (rate(thaw_trainer_resource_seconds_total[5m]) or
             -avg_over_time(thaw_coordinator_trainers_idle[5m])) > 0
-              and on (namespace, finetunejob) thaw_coordinator_operation_info{operation=~"Extracting|Training|Testing"}
+              and on (namespace, finetunejob) thaw_coordinator_operation_info{operation=~"Searching|Preprocessing|Extracting|Training|Validating|Testing"}
         - alert: ThawBucketFailing
           expr: thaw:bucket_failing
           for: 3m

@@ -7,6 +7,8 @@ export interface EpochSums {
   'stepsSkipped'?: (number);
   'learningRate'?: (number | string);
   'totals'?: ({[key: string]: number | string | Long});
+  'hasDiverged'?: (boolean);
+  '_hasDiverged'?: "hasDiverged";
 }
 
 export interface EpochSums__Output {
@@ -14,4 +16,6 @@ export interface EpochSums__Output {
   'stepsSkipped': (number);
   'learningRate': (number);
   'totals': ({[key: string]: number});
+  'hasDiverged'?: (boolean);
+  '_hasDiverged'?: "hasDiverged";
 }

@@ -16,9 +16,11 @@ export interface Evaluate {
   'isOfBest'?: (boolean);
   'firstRevision'?: (number | string | Long);
   'subsetSamples'?: (number);
+  'mayDiverge'?: (boolean);
   '_confidenceThreshold'?: "confidenceThreshold";
   '_firstRevision'?: "firstRevision";
   '_subsetSamples'?: "subsetSamples";
+  '_mayDiverge'?: "mayDiverge";
 }
 
 export interface Evaluate__Output {
@@ -34,7 +36,9 @@ export interface Evaluate__Output {
   'isOfBest': (boolean);
   'firstRevision'?: (number);
   'subsetSamples'?: (number);
+  'mayDiverge'?: (boolean);
   '_confidenceThreshold'?: "confidenceThreshold";
   '_firstRevision'?: "firstRevision";
   '_subsetSamples'?: "subsetSamples";
+  '_mayDiverge'?: "mayDiverge";
 }

@@ -10,6 +10,7 @@ import type { Halted as _thaw_v1_Halted, Halted__Output as _thaw_v1_Halted__Outp
 import type { Prepared as _thaw_v1_Prepared, Prepared__Output as _thaw_v1_Prepared__Output } from '../../thaw/v1/Prepared.ts';
 import type { StateReceived as _thaw_v1_StateReceived, StateReceived__Output as _thaw_v1_StateReceived__Output } from '../../thaw/v1/StateReceived.ts';
 import type { Completion as _thaw_v1_Completion, Completion__Output as _thaw_v1_Completion__Output } from '../../thaw/v1/Completion.ts';
+import type { Diverged as _thaw_v1_Diverged, Diverged__Output as _thaw_v1_Diverged__Output } from '../../thaw/v1/Diverged.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Report {
@@ -26,7 +27,8 @@ export interface Report {
   'stateReceived'?: (_thaw_v1_StateReceived | null);
   'completions'?: (_thaw_v1_Completion)[];
   'activitySeconds'?: ({[key: string]: number | string});
-  'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"stateReceived";
+  'diverged'?: (_thaw_v1_Diverged | null);
+  'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"stateReceived"|"diverged";
 }
 
 export interface Report__Output {
@@ -43,5 +45,6 @@ export interface Report__Output {
   'stateReceived'?: (_thaw_v1_StateReceived__Output | null);
   'completions': (_thaw_v1_Completion__Output)[];
   'activitySeconds': ({[key: string]: number});
-  'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"stateReceived";
+  'diverged'?: (_thaw_v1_Diverged__Output | null);
+  'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"stateReceived"|"diverged";
 }

@@ -5,9 +5,11 @@ import type { Long } from '@grpc/proto-loader';
 export interface Restarts {
   'abandonedSteps'?: (number | string | Long);
   'rateFactor'?: (number | string);
+  'abandonedRounds'?: (number | string | Long);
 }
 
 export interface Restarts__Output {
   'abandonedSteps': (number);
   'rateFactor': (number);
+  'abandonedRounds': (number);
 }

@@ -21,9 +21,11 @@ export interface Train {
   'stopStep'?: (number | string | Long);
   'restarts'?: (_thaw_v1_Restarts | null);
   'stopSamples'?: (number);
+  'mayDiverge'?: (boolean);
   '_stopStep'?: "stopStep";
   '_restarts'?: "restarts";
   '_stopSamples'?: "stopSamples";
+  '_mayDiverge'?: "mayDiverge";
 }
 
 export interface Train__Output {
@@ -42,7 +44,9 @@ export interface Train__Output {
   'stopStep'?: (number);
   'restarts'?: (_thaw_v1_Restarts__Output | null);
   'stopSamples'?: (number);
+  'mayDiverge'?: (boolean);
   '_stopStep'?: "stopStep";
   '_restarts'?: "restarts";
   '_stopSamples'?: "stopSamples";
+  '_mayDiverge'?: "mayDiverge";
 }

@@ -56,7 +56,7 @@ const restart = z.strictObject({
   step: z.number(),
   steps: z.number(),
   initialLoss: z.number(),
-  loss: z.number(),
+  loss: z.number().optional(),
   learningRate: z.number(),
   nextLearningRate: z.number(),
 } satisfies Fields<StageRestart>) satisfies z.ZodType<StageRestart>;
@@ -127,6 +127,7 @@ const fields = z.strictObject({
   start: z.exactOptional(metrics),
   losses: z.exactOptional(losses),
   restarts: z.exactOptional(z.array(restart)),
+  divergedAt: z.exactOptional(z.number()),
   entry: z.exactOptional(stored),
   rolledBack: z.exactOptional(rolledBack),
   ranking: z.exactOptional(ranking),

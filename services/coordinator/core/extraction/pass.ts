@@ -12,6 +12,7 @@ import { rollBackToCheckpoint } from '../pauses/suspending.ts';
 import { isTestSetInDoubt } from '../stages/bad-samples.ts';
 import { addFeatureWork, noFeatureGain } from '../stages/feature-gain.ts';
 import { directTraining } from '../stages/progression.ts';
+import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
 import type { JobState, TrainWork } from '../state/state.ts';
 import { allChunks, assignChunks, countUnfinished, isStoreRefusing, withFinished } from './chunks.ts';
@@ -24,18 +25,25 @@ export function onExtracted(given: JobState, now: number, from: string, report: 
   const isCurrent = directive?.revision === report.revision && isTraining(state, { incarnation: from });
   if (!isCurrent || directive.work.kind !== 'pass' || !chunks) return { state, effects: [] };
   const left = withFinished(chunks, from, report);
+  const { passStartedAt = state.resumed.at ? now : state.cursor.epochStartedAt, passWork = report.work } = state;
   const isOver = countUnfinished(left) === 0 || isStoreRefusing(left);
   if (searchStepOf(state)) {
-    const searching = withScores({ ...state, chunks: left }, report.scores);
+    const searching = withScores({ ...state, chunks: left, passStartedAt }, report.scores);
     if (!isOver) return reassign(searching);
-    return directTraining(endSearchStep(searching, now), directive.work.train);
+    return directTraining(endSearchStep(afterPass(searching, now), now), directive.work.train);
   }
   const unshared = Math.min(
     state.firstUnsharedStage ?? Number.POSITIVE_INFINITY,
     state.cursor.stage + Number(report.room === 'stage'),
   );
   const lacksRoom = report.refusals ? countUnfinished(left) > 0 && isOver : report.room !== 'job';
-  const noted: JobState = { ...state, chunks: left, ...(lacksRoom && { firstUnsharedStage: unshared }) };
+  const noted: JobState = {
+    ...state,
+    chunks: left,
+    passStartedAt,
+    ...(passWork && { passWork }),
+    ...(lacksRoom && { firstUnsharedStage: unshared }),
+  };
   return isOver ? endPass(noted, now, directive.work.train) : reassign(noted);
 }
 
@@ -57,15 +65,30 @@ function reassign(state: JobState): Decision {
   return { state: { ...state, chunks }, effects: to.length > 0 ? [{ kind: 'assignChunks', to }] : [] };
 }
 
+/** The epoch's clock stands still during a pass, and during each step of the head search. */
+function afterPass({ passStartedAt, passWork: _, ...state }: JobState, now: number): JobState {
+  const epochStartedAt = state.cursor.epochStartedAt + now - (passStartedAt ?? now);
+  return { ...state, cursor: { ...state.cursor, epochStartedAt } };
+}
+
+/** A shorter pass is not worth an event. */
+const loggedSecondsMin = 10;
+
 function endPass(finished: JobState, now: number, train: TrainWork): Decision {
-  const { chunks: _chunks, readsAllTests: _reads, badCheckedTestSamples: _bad, ...state } = finished;
+  const { chunks: _chunks, readsAllTests: _reads, badCheckedTestSamples: _bad, ...state } = afterPass(finished, now);
   // Only the whole set can show that the test would fail the job. The stored chunks' samples are not computed again.
   if (finished.cursor.step === 0 && isTestSetInDoubt(finished))
     return directTraining({ ...state, readsAllTests: true }, train);
-  const { epoch, epochStartedAt } = state.cursor;
-  // A resumed epoch has started before its checkpoint.
-  const passTime = !state.resumed.at && { passTime: { epoch, seconds: (now - epochStartedAt) / 1000 } };
-  const over: JobState = { ...state, isPassOver: true, ...passTime };
+  const { passStartedAt = now, passWork, cursor } = finished;
+  const seconds = (now - passStartedAt) / 1000;
+  const entry = {
+    kind: 'featuresExtracted',
+    stage: cursor.stage,
+    seconds,
+    madeCopies: passWork?.makesCopies ?? false,
+  } as const;
+  const passed: JobState = { ...state, isPassOver: true };
+  const over = seconds >= loggedSecondsMin ? record(passed, now, entry) : passed;
   const chosen = chosenMembers(over);
   if (isGeneration(over, chosen) && chosen.length >= state.plan.trainersMin) return directTraining(over, train);
   return halt(over, now, { interrupted: { train, from: [] }, chosen, reason: changeText(over, state) });

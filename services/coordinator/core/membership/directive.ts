@@ -70,7 +70,16 @@ export function directiveMessage(state: JobState): Directive | null {
     case 'halt':
       return { ...head, halt: { reason: work.reason } };
     case 'evaluate': {
-      const { kind: _, partOwners, temperatures, isForThresholds = false, isOfServed, subset, ...rest } = work;
+      const {
+        kind: _,
+        partOwners,
+        temperatures,
+        isForThresholds = false,
+        isOfServed,
+        subset,
+        mayDiverge,
+        ...rest
+      } = work;
       const prompts = work.split === 'test' && !isOfServed ? (state.plan.prompts ?? []) : [];
       const lists = { partOwners: [...partOwners], temperatures: [...temperatures] };
       return {
@@ -80,6 +89,7 @@ export function directiveMessage(state: JobState): Directive | null {
           ...lists,
           isForThresholds,
           ...(subset && { subsetSamples: subset.samples }),
+          ...(mayDiverge && { mayDiverge: true }),
           ...(confidenceThreshold !== undefined && { confidenceThreshold }),
           prompts: prompts.map((tokens) => ({ tokens: [...tokens] })),
         },

@@ -3,11 +3,11 @@
 
 import { sumOf } from '@thaw/common/data/sum.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
-import { passChunks, searchStepOf } from '../extraction/head-search.ts';
+import { searchStepOf } from '../extraction/head-search.ts';
 import { isPassDue } from '../membership/group-size.ts';
 import { isTerminal, type JobState, type StoredProgress } from '../state/state.ts';
 import { noPace, type Pace } from './pace.ts';
-import { evaluating, isFilling, type Position, positionOf, samplesPerStep } from './position.ts';
+import { countedChunks, evaluating, isFilling, type Position, positionOf, samplesPerStep } from './position.ts';
 import { availableTrainers, type PartTimes, partTimes } from './remaining-time.ts';
 
 type Beats = readonly Heartbeat__Output[];
@@ -21,6 +21,8 @@ export interface Forecast {
   readonly secondsLeft: number;
   /** The measured time of a step in the current stage; 0 until one has finished. */
   readonly stepSeconds: number;
+  /** The samples per second of the running evaluation; 0 until it is measured. */
+  readonly evaluationRate: number;
 }
 
 /** An export that overruns its estimate is still not over. */
@@ -57,6 +59,7 @@ export function forecast(state: JobState, beats: Beats, now: number, pace: Pace 
     featureSecondsLeft,
     secondsLeft: isTerminal(state) ? 0 : left,
     stepSeconds: stepSeconds || (firstStepSeconds ?? 0),
+    evaluationRate: sumOf(evaluating(state, beats).map(({ done, phaseSeconds }) => done && done / phaseSeconds)),
   };
 }
 
@@ -74,7 +77,7 @@ function measuredPass(
   // The chunks of a head search cover only a subset of the samples.
   const rows = searchStepOf(state)
     ? extractedSamples
-    : passChunks(state) * Math.max(0, ...usages.map(({ chunkRows }) => chunkRows));
+    : countedChunks(state) * Math.max(0, ...usages.map(({ chunkRows }) => chunkRows));
   if (rows === 0 || rowsPerSecond === 0) return null;
   const rowsLeft = rows * (1 - extracted) - sumOf(usages.map(({ unreportedRows }) => unreportedRows));
   const rate = rowsPerSecond * availableTrainers(state);

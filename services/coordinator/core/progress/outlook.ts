@@ -2,6 +2,7 @@
 // sooner it would end with twice the trainers.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
+import { candidatesOf } from '@thaw/graph/head-search/candidates.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
 import type { Bottleneck, Operation } from '@thaw/results/outlook.ts';
 import { shardsPerTrainer } from '@thaw/schedule/step-time.ts';
@@ -11,7 +12,7 @@ import { dueStages } from '../state/accepted-stages.ts';
 import type { JobState } from '../state/state.ts';
 import { type Forecast, noProgress } from './forecast.ts';
 import type { Pace } from './pace.ts';
-import { samplesPerStep } from './position.ts';
+import { evaluatedSamples, samplesPerStep, storedShare } from './position.ts';
 import { availableTrainers, stepsLeft } from './remaining-time.ts';
 
 /** What the coordinator's runtime has measured. */
@@ -39,10 +40,15 @@ export function jobOutlook(state: JobState, forecast: Forecast, observed: Observ
 function bottleneckOf({ engine }: JobState, operation: Operation, { limit }: Pace): Bottleneck {
   const device = engine?.engineClass.device === 'GPU' ? 'gpu' : 'cpu';
   switch (operation) {
+    case 'Searching':
+    case 'Preprocessing':
     case 'Extracting':
+      if (limit === 'idle' || limit === null) return 'startup';
+      return limit === 'compute' ? device : limit;
     case 'Training':
+    case 'Validating':
     case 'Testing':
-      if (limit === 'idle' || (limit === null && operation === 'Extracting')) return 'startup';
+      if (limit === 'idle') return 'startup';
       return limit === null || limit === 'compute' ? device : limit;
     case 'Starting':
       return 'startup';
@@ -68,11 +74,17 @@ function samplesOf(state: JobState, { position }: Forecast) {
   });
   if (state.test || operation === 'Testing')
     return counted('tested', Math.max(highest.tested, position.tested), plan.samples.test);
+  if (operation === 'Validating') return counted('validated', position.validated, evaluatedSamples(state));
+  if (operation === 'Searching' && plan.headSearch) {
+    const [candidates, { headScores }] = [candidatesOf(plan.headSearch).length, state];
+    if (headScores) return counted('scored', headScores.length / candidates, candidates);
+    return counted('extracted', storedShare(state), plan.headSearch.samples);
+  }
   if (isPassDue(state) || operation === 'Extracting') {
     // Only a trainer's report shows which chunks the store still has after a restart.
     const isChecked = !isPassDue(state) || Object.keys(chunks?.assigned ?? {}).length > 0;
     return counted(
-      'extracted',
+      state.passWork?.makesCopies ? 'preprocessed' : 'extracted',
       isChecked ? extracted : Math.max(extracted, Math.min(1, highest.features)),
       extractedSamples,
     );
@@ -87,11 +99,16 @@ function samplesOf(state: JobState, { position }: Forecast) {
 
 function samplesPerSecond(
   state: JobState,
-  { position, parts, secondsLeft, stepSeconds }: Forecast,
+  { position, parts, secondsLeft, stepSeconds, evaluationRate }: Forecast,
   pace: Pace,
 ): number {
   const { plan, cursor } = state;
   switch (position.operation) {
+    case 'Searching':
+      return state.headScores ? 0 : pace.rowsPerSecond * availableTrainers(state);
+    case 'Validating':
+      return evaluationRate;
+    case 'Preprocessing':
     case 'Extracting': {
       const isMeasured = isPassDue(state) ? pace.rowsPerSecond > 0 : position.extracted > 0;
       return isMeasured && parts.features > 0 ? position.extractedSamples / parts.features : 0;

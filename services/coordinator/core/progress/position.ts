@@ -27,7 +27,8 @@ export interface Position {
   /** In total, and in each stage that has started. */
   readonly trainedSamples: number;
   readonly trainedByStage: readonly number[];
-  /** The fraction of the test set that is evaluated. */
+  /** The fractions of the running validation and of the test that are done. */
+  readonly validated: number;
   readonly tested: number;
 }
 
@@ -48,6 +49,7 @@ export function positionOf(state: JobState, beats: Beats): Position {
     stepShare: isTrained ? 1 : Math.min(1, (stepsBefore + stepsInStage) / totalSteps({ stages: dueStages(state) })),
     trainedSamples: Math.round(sumOf(trained)),
     trainedByStage: trained,
+    validated: operation === 'Validating' ? evaluatedShare(state, beats) : 0,
     tested: testedShare(state, beats),
   };
 }
@@ -66,7 +68,10 @@ export function operationOf(state: JobState, beats: Beats): Position['operation'
       if (stages.length === 0) return 'Starting';
       if (work?.kind === 'evaluate' && (work.split === 'test' || work.temperatures.length > 0 || work.isForThresholds))
         return 'Testing';
-      return work?.kind === 'pass' || (work?.kind === 'train' && beats.some(isFilling)) ? 'Extracting' : 'Training';
+      if (work?.kind === 'evaluate') return 'Validating';
+      if (work?.kind === 'pass' && searchStepOf(state)) return 'Searching';
+      if (work?.kind === 'pass') return state.passWork?.makesCopies ? 'Preprocessing' : 'Extracting';
+      return work?.kind === 'train' && beats.some(isFilling) ? 'Extracting' : 'Training';
     default:
       return phase;
   }
@@ -81,7 +86,10 @@ export function isFilling({ phase, done, total }: Heartbeat__Output): boolean {
 function extraction(state: JobState, beats: Beats): Pick<Position, 'extracted' | 'extractedSamples'> {
   const { plan, stages, directive } = state;
   const part = plan.stages[state.cursor.stage]?.sampleLimit;
-  const counts = part ? { ...part, test: 0 } : (plan.windows ?? plan.samples);
+  // A head on a part of the data is not tested, but its pass makes the copies of all other samples.
+  const counts = part
+    ? { ...(state.passWork?.makesCopies ? plan.samples : part), test: 0 }
+    : (plan.windows ?? plan.samples);
   const extractedSamples = sumOf(splitNames.map((split) => counts[split]));
   if (isDone(state) || (directive?.work.kind === 'evaluate' && stages.length > 0))
     return { extracted: 1, extractedSamples };
@@ -98,22 +106,43 @@ function extraction(state: JobState, beats: Beats): Pick<Position, 'extracted' |
 
 /** The samples of a head search count as the first ones of the pass. */
 function passShare(state: JobState, samples: number): number {
-  const { plan, chunks } = state;
-  const searched = plan.headSearch ? Math.min(1, plan.headSearch.samples / samples) : 0;
-  const stored = chunks ? 1 - countUnfinished(chunks) / passChunks(state) : 0;
+  const { plan } = state;
+  const copies = plan.samples.train + plan.samples.validation;
+  const searched = plan.headSearch ? Math.min(1, plan.headSearch.samples / Math.max(samples, copies)) : 0;
+  const stored = storedShare(state);
   const step = searchStepOf(state);
   if (step === null) return Math.max(searched, stored);
   return step === 'candidates' ? searched * stored : searched;
 }
 
+/** The chunks that count toward the progress of the pass, or of a step of the head search. */
+export function countedChunks(state: JobState): number {
+  return state.passWork?.chunks || passChunks(state);
+}
+
+export function storedShare(state: JobState): number {
+  return state.chunks ? Math.max(0, 1 - countUnfinished(state.chunks) / countedChunks(state)) : 0;
+}
+
 function testedShare(state: JobState, beats: Beats): number {
-  const { test, directive, stages, pending, generation, plan } = state;
+  const { test, directive, stages } = state;
   if (test) return 1;
   const work = directive?.work;
   if (work?.kind !== 'evaluate' || work.split !== 'test' || work.isOfServed || stages.length === 0) return 0;
-  const evaluated = sumOf(evaluating(state, beats).map(({ done }) => done)) / Math.max(1, plan.samples.test);
-  // A trainer that has reported its part no longer counts it in its heartbeats.
-  return Math.min(1, Math.max(evaluated, Object.keys(pending.results).length / (generation?.members.length || 1)));
+  return evaluatedShare(state, beats);
+}
+
+/** The number of samples in the current evaluation. */
+export function evaluatedSamples({ directive, plan }: JobState): number {
+  const work = directive?.work;
+  return work?.kind === 'evaluate' ? (work.subset?.samples ?? work.subsetSamples ?? plan.samples[work.split] ?? 0) : 0;
+}
+
+function evaluatedShare(state: JobState, beats: Beats): number {
+  const running = sumOf(evaluating(state, beats).map(({ done, total }) => (done < total ? done : 0)));
+  const parts = Object.values(state.pending.results).flatMap(({ evaluated }) => evaluated?.parts ?? []);
+  const reported = sumOf(parts.map(({ count, badSamples }) => count + badSamples));
+  return Math.min(1, (running + reported) / Math.max(1, evaluatedSamples(state)));
 }
 
 /** The heartbeats of the current evaluation. Others may still describe the one before. */

@@ -5,6 +5,7 @@ import { correctionText } from '@thaw/job/corrections.ts';
 import type { EarlierJob, JobPlan } from '@thaw/job/job-plan.ts';
 import { epochsOf, stepsInEpoch } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { namedMetricsIn } from '@thaw/results/metric-text.ts';
@@ -13,7 +14,7 @@ import { usableTrainers } from '../membership/group-size.ts';
 import { scoreAtPause } from '../pauses/pause-point.ts';
 import { dueStages, servingOf } from '../state/accepted-stages.ts';
 import { isDone, type JobState } from '../state/state.ts';
-import { advanceProgress, forecast, phaseSecondsLeft } from './forecast.ts';
+import { advanceProgress, type Forecast, forecast, phaseSecondsLeft } from './forecast.ts';
 import { jobOutlook, type Observations } from './outlook.ts';
 import { noPace } from './pace.ts';
 import { epochStart, isFilling } from './position.ts';
@@ -80,7 +81,8 @@ export function jobProgress(
   const awaited = heartbeats.find((beat) => beat.step === slowestBeat?.step && isFilling(beat)) ?? slowestBeat;
   const validation = lastValidation(state);
   const latest = metricsBySplit(state, heartbeats);
-  const samplesPerSecond = state.phase === 'Training' ? (slowestBeat?.samplesPerSecond ?? 0) : 0;
+  const isStepping = expected.position.operation === 'Training' && state.phase === 'Training';
+  const samplesPerSecond = (isStepping && stageBeat(state, heartbeats)?.samplesPerSecond) || 0;
   const { unit, ofSample } = plan.pace ?? { unit: 'samples', ofSample: 1 };
   return {
     stage: cursor.stage,
@@ -95,12 +97,7 @@ export function jobProgress(
     phaseDone: heartbeats.reduce((sum, { done }) => sum + done, 0),
     phaseTotal: heartbeats.reduce((sum, { total }) => sum + total, 0),
     phaseRemainingSeconds: Math.max(0, ...heartbeats.map(phaseSecondsLeft)),
-    ...(state.directive?.work.kind === 'pass' && {
-      phase: 'features',
-      phaseDone: outlook.samplesDone,
-      phaseTotal: outlook.samplesPlanned,
-      phaseRemainingSeconds: expected.featureSecondsLeft,
-    }),
+    ...countedPhase(state, expected, outlook, awaited?.phase),
     loss: latest.train.loss ?? 0,
     accuracy: latest.train.accuracy ?? 0,
     hasValidation: validation !== null,
@@ -118,6 +115,26 @@ export function jobProgress(
   };
 }
 
+/** The coordinator counts a pass and an evaluation itself, because a heartbeat covers only a trainer's current part. */
+function countedPhase(
+  state: JobState,
+  { position, parts, featureSecondsLeft }: Forecast,
+  { action, samplesDone, samplesPlanned, samplesPerSecond }: JobOutlook__Output,
+  trainerPhase: string | undefined,
+): Partial<JobProgress__Output> {
+  const counts = { phaseDone: samplesDone, phaseTotal: samplesPlanned };
+  if (state.directive?.work.kind === 'pass') {
+    const searchSecondsLeft = samplesPerSecond && (samplesPlanned - samplesDone) / samplesPerSecond;
+    const phaseRemainingSeconds = position.operation === 'Searching' ? searchSecondsLeft : featureSecondsLeft;
+    return { phase: 'features', ...counts, phaseRemainingSeconds };
+  }
+  const isCounted = action === 'validated' || (action === 'tested' && position.tested > 0);
+  if (isCounted && trainerPhase !== 'features' && trainerPhase !== 'loading') return { phase: 'evaluate', ...counts };
+  return position.operation === 'Training' && parts.isKnown
+    ? { phaseRemainingSeconds: parts.stages[state.cursor.stage]?.seconds ?? 0 }
+    : {};
+}
+
 export type MetricsBySplit = Readonly<
   Record<'train' | 'smoothed' | 'validation' | 'subset' | 'test' | 'retention', Readonly<Record<string, number>>>
 >;
@@ -131,7 +148,7 @@ export function metricsBySplit(state: JobState, heartbeats: readonly Heartbeat__
   const beat = currentSlowestBeat(state, heartbeats);
   const train = beat?.metrics ?? byName(state.stages.at(-1)?.epochs.at(-1));
   // The average is also that of the last steps while an epoch is validated.
-  const smoothedLoss = (beat ?? slowest(heartbeats))?.smoothedLoss ?? train.loss;
+  const smoothedLoss = (beat ?? stageBeat(state, heartbeats))?.smoothedLoss ?? train.loss;
   return {
     train,
     smoothed: smoothedLoss === undefined ? {} : { loss: smoothedLoss },
@@ -153,17 +170,20 @@ function withSplitPrefix(set: 'validation' | 'test', latest: MetricsBySplit): Re
 }
 
 /** The slowest trainer's heartbeat, once it refers to the steps that are being trained. */
-function currentSlowestBeat(
-  { phase, cursor }: JobState,
-  heartbeats: readonly Heartbeat__Output[],
-): Heartbeat__Output | null {
-  const slowestBeat = slowest(heartbeats);
+function currentSlowestBeat(state: JobState, heartbeats: readonly Heartbeat__Output[]): Heartbeat__Output | null {
+  const [{ phase, cursor }, slowestBeat] = [state, stageBeat(state, heartbeats)];
   return phase === 'Training' &&
     slowestBeat !== null &&
     slowestBeat.step >= cursor.step &&
     (slowestBeat.metrics.loss ?? 0) > 0
     ? slowestBeat
     : null;
+}
+
+/** Null before the stage's first step, when a heartbeat still has the values of the stage or the attempt before it. */
+function stageBeat({ cursor }: JobState, heartbeats: readonly Heartbeat__Output[]): Heartbeat__Output | null {
+  const beat = slowest(heartbeats);
+  return beat && beat.step >= cursor.stageFirstStep ? beat : null;
 }
 
 /** The trainer that the others wait for. */

@@ -27,6 +27,7 @@ export function epochStops(
   stage: StageRecord,
   { epochFirstStep, lastStep }: Pick<TrainWork, 'epochFirstStep' | 'lastStep'>,
 ): Pick<TrainWork, 'lastStep' | 'stopStep' | 'stopSamples'> {
+  if (stage.divergedAt !== undefined) return { lastStep: stage.divergedAt };
   if (stage.subset && harmOf(stage) !== null) return { lastStep: stage.subset.step };
   const stop = nextStop(plan, stage, epochFirstStep);
   if (!stop || stop.step >= lastStep) return { lastStep };

@@ -91,7 +91,8 @@ function measured(validation: Metrics, metric: string): number {
 
 /** Whether the best epoch of the last of these stages is worse than its initial model, or else than the previous stage's. */
 export function isWorse({ metric, onWorse }: StagePlan, stages: readonly StageRecord[]): boolean {
-  const { best, start, epochs = [] } = stages.at(-1) ?? {};
+  const { best, start, epochs = [], divergedAt } = stages.at(-1) ?? {};
+  if (divergedAt !== undefined) return true;
   const value = start?.[metric] ?? acceptedValue(stages.slice(0, -1), metric);
   if (!best || value === undefined) return false;
   if (best.value === value) return onWorse === 'rollbackTies';

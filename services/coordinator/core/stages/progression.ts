@@ -40,7 +40,7 @@ import {
 import { epochStops } from './epoch-stops.ts';
 import { endedEarly, isFinishDue, withoutUnvalidatedEpoch } from './finish-early.ts';
 import { initialPlateau, isWorse } from './judge.ts';
-import { restartsOf } from './rate-check.ts';
+import { mayDiverge, restartsOf } from './rate-check.ts';
 
 /** Forms a generation from the ready trainers and enters the first untrained stage. */
 export function startTraining(state: JobState, now: number): Decision {
@@ -222,7 +222,11 @@ export function continueEpoch(state: JobState, priorSums: TrainWork['priorSums']
   const steps = { firstStep: step + 1, ...stops, stageFirstStep, epochFirstStep, priorSums };
   const all = { restoring: [], checkpointMember: 0, transfer: null };
   const restarts = restartsOf(state.plan, currentStage(state));
-  return directTraining(state, { stage, epoch, ...steps, ...(restarts && { restarts }), ...entry, ...all });
+  const recovery = {
+    ...(restarts && { restarts }),
+    ...(mayDiverge(plan, currentStage(state)) && { mayDiverge: true as const }),
+  };
+  return directTraining(state, { stage, epoch, ...steps, ...recovery, ...entry, ...all });
 }
 
 /** Issues a training directive, or the extraction pass if that is still due. */
@@ -247,11 +251,11 @@ export function directTraining(state: JobState, train: TrainWork): Decision {
   return { state: withSchedule(directed), effects };
 }
 
-export function evaluateEpoch(state: JobState): Decision {
+export function evaluateEpoch(state: JobState, recovery: Pick<Evaluation, 'mayDiverge'>): Decision {
   const { sampleLimit } = stagePlan(state, state.cursor.stage);
   const part = sampleLimit && { subsetSamples: sampleLimit.validation, parts: sampleLimit.validationParts };
   const validating: JobState = { ...state, phase: 'Evaluating', reason: 'validating' };
-  return evaluate(validating, { split: 'validation', restoreDigest: '', ...part });
+  return evaluate(validating, { split: 'validation', restoreDigest: '', ...part, ...recovery });
 }
 
 /** Measures the previous task: before training with the pretrained model, afterwards with the weights that members hold. */
@@ -261,7 +265,7 @@ export function evaluatePreviousTask(state: JobState, { isBefore }: { readonly i
   return evaluate({ ...state, phase: 'Evaluating', reason }, { split: 'retention', restoreDigest });
 }
 
-interface Evaluation extends Pick<Extract<Work, { kind: 'evaluate' }>, 'subset' | 'subsetSamples'> {
+interface Evaluation extends Pick<Extract<Work, { kind: 'evaluate' }>, 'subset' | 'subsetSamples' | 'mayDiverge'> {
   /** By default, the number of parts of the whole split. */
   readonly parts?: number;
   readonly split: EvaluatedSplit;
@@ -290,6 +294,7 @@ export function evaluate(state: JobState, { split, restoreDigest, temperatures =
     ...(isOfServed && { isOfServed }),
     ...(isOfBest && { isOfBest }),
     ...(subset && { subset }),
+    ...(of.mayDiverge && { mayDiverge: of.mayDiverge }),
     ...(subsetSamples !== undefined && { subsetSamples }),
   });
 }

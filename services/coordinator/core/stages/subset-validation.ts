@@ -36,7 +36,8 @@ export function judgeSubset(
 }
 
 /** Why the stage ends within its epoch, or null if it continues. */
-export function harmOf({ subset }: StageRecord): string | null {
+export function harmOf({ subset, divergedAt }: StageRecord): string | null {
+  if (divergedAt !== undefined) return 'the loss diverged at every learning rate, so the initial weights were restored';
   if (!subset || subset.strikes < strikesMax) return null;
   return `${strikesMax} validations in a row on ${subset.latest.count} samples were far worse than the previous stage`;
 }

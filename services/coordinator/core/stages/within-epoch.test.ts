@@ -11,6 +11,7 @@ import { rewound } from '../checkpoints/rewind.ts';
 import type { StageRecord } from '../state/stage-record.ts';
 import { currentStage } from '../state/state.ts';
 import { isWorse } from './judge.ts';
+import { judgeLoss } from './rate-check.ts';
 
 const lora = aStage({
   name: 'lora',
@@ -63,12 +64,69 @@ for (const [losses, expected] of [
   });
 }
 
+for (const [labelEntropy, samples, losses, expected] of [
+  [5.16, 1000, [4, 5.16, 5.16], true],
+  [5.16, 1000, [4, 4.5, 4.5], false],
+  [5.16, 1000, [1, 1.8, 1.8], true],
+  [0.69, 1000, [0.62, 0.69, 0.69], false],
+  [2.3, 1000, [1.8, 2.3, 2.3], true],
+  [2.3, 32, [1.8, 2.3, 2.3], false],
+] as const) {
+  it(`with an entropy of ${labelEntropy}, losses of ${losses} on ${samples} samples each are strikes: ${expected}`, () => {
+    const plan = { ...lora, rateCheck: { ...(lora.rateCheck ?? assert.fail()), labelEntropy } };
+    let [stage, total] = [{} as StageRecord, 0];
+    for (const [step, loss] of losses.entries()) {
+      total += loss * samples * fixedPointScale;
+      const sums = { ...noSums, count: (step + 1) * samples, totals: { loss: total } };
+      stage = { ...stage, losses: judgeLoss(plan, stage, { step, sums }) };
+    }
+    assert.equal(stage.losses?.strikes, expected ? 2 : 0);
+  });
+}
+
+/** Reports divergence in the current directive: in the sums of its steps, or from the last member of its validation. */
+function diverged(play: JobDriver): JobDriver {
+  const { work } = play.state.directive ?? assert.fail();
+  const reports = [...play.reports()];
+  for (const [from, report] of reports) {
+    const sums = { ...noSums, count: 1, hasDiverged: true };
+    const trained = work.kind === 'train' && { trained: aTrained(stopStepOf(work.train), { sums }) };
+    const isLast = from === reports.at(-1)?.[0];
+    play.dispatch({ kind: 'report', from, report: { ...report, ...(trained || (isLast && { diverged: {} })) } });
+  }
+  return play;
+}
+
+it('divergence restarts the stage at the next stop', () => {
+  const { state } = diverged(withLosses(started(), 10));
+  assert.deepEqual(state.stages[1]?.restarts, [
+    { step: 8, steps: 4, initialLoss: 10, learningRate: 0.016, nextLearningRate: 0.004 },
+  ]);
+});
+
+it('a first epoch whose validation is not finite is abandoned, and a later one fails the job', () => {
+  const play = diverged(withLosses(started(), 10, 10, 10, 10, 10, 10));
+  const { epoch, firstStep, restoreDigest } = play.work('train').train;
+  assert.deepEqual([restartSteps(play), epoch, firstStep, restoreDigest], [[16], 1, 17, stateOfEpoch(0)]);
+  withLosses(play, 10, 10, 10, 10, 10, 10).reportAll([8]);
+  assert.deepEqual([play.state.stages[1]?.epochsDone, play.work('train').train.mayDiverge], [1, undefined]);
+  assert.equal(withLosses(play, 10).work('evaluate').mayDiverge, undefined);
+});
+
+it('a stage that diverges at every rate ends on its initial weights, and is rolled back', () => {
+  const play = diverged(diverged(diverged(started())));
+  const { firstStep, lastStep, restoreDigest, mayDiverge } = play.work('train').train;
+  assert.deepEqual([firstStep, lastStep, restoreDigest, mayDiverge], [21, 20, stateOfEpoch(0), undefined]);
+  const { phase, stages } = play.runToEnd([8]).state;
+  assert.deepEqual([phase, stages[1]?.epochsDone, stages[1]?.rolledBack], ['Exporting', 1, { toEpoch: 0 }]);
+});
+
 it('a restart trains the whole stage from its initial state, at a quarter of the rate', () => {
   const play = withLosses(started(), 10, 20, 20);
   const { restoreDigest, resetOptimizer, priorSums, epoch, stageFirstStep, restarts } = play.work('train').train;
   assert.deepEqual(
     [restoreDigest, resetOptimizer, priorSums, epoch, stageFirstStep, restarts],
-    [stateOfEpoch(0), true, null, 1, 11, { abandonedSteps: 6, rateFactor: 0.25 }],
+    [stateOfEpoch(0), true, null, 1, 11, { abandonedSteps: 6, abandonedRounds: 6, rateFactor: 0.25 }],
   );
   const { stages, cursor } = withLosses(play, 10, 9, 8, 7, 6).runToEnd([8]).state;
   const restart = { step: 10, steps: 6, initialLoss: 10, loss: 20, learningRate: 0.016, nextLearningRate: 0.004 };
@@ -77,7 +135,10 @@ it('a restart trains the whole stage from its initial state, at a quarter of the
 
 it('a stage that has restarted twice trains on without checks', () => {
   const { train } = withLosses(started(), 10, 20, 20, 10, 20, 20).work('train');
-  assert.deepEqual([train.stopStep, train.restarts], [undefined, { abandonedSteps: 12, rateFactor: 1 / 16 }]);
+  assert.deepEqual(
+    [train.stopStep, train.restarts],
+    [undefined, { abandonedSteps: 12, abandonedRounds: 12, rateFactor: 1 / 16 }],
+  );
 });
 
 it('a run that resumes from the checkpoint before a restart repeats it', () => {
@@ -92,7 +153,7 @@ it('a learning rate that is corrected after a restart applies as it is, and is c
   const corrections = [{ field: 'learningRate', stage: 'lora', from: 0.016, to: 0.002, step: 11 }];
   resumeFrom(play, rewound(checkpointIn(play, 1, [1]), lora) ?? assert.fail(), { replicas: 1, corrections });
   const { firstStep, stopStep, restarts } = play.work('train').train;
-  assert.deepEqual([firstStep, stopStep, restarts], [11, 12, { abandonedSteps: 6, rateFactor: 1 }]);
+  assert.deepEqual([firstStep, stopStep, restarts], [11, 12, { abandonedSteps: 6, abandonedRounds: 6, rateFactor: 1 }]);
 });
 
 it('the whole validation set, the subset and the loss are each checked at their own steps', () => {

@@ -10,24 +10,30 @@ import type { Decision } from '../state/events.ts';
 import { currentStage, type JobState, withStage } from '../state/state.ts';
 import { nextStop, type Stop } from './epoch-stops.ts';
 import { continueEpoch, evaluate, stagePlan } from './progression.ts';
-import { dueRestart, judgeLoss } from './rate-check.ts';
+import { dueRestart, judgeLoss, mayDiverge, restartFor } from './rate-check.ts';
 import { judgeSubset } from './subset-validation.ts';
 
 export function onStopped(state: JobState, now: number, sums: EpochSums__Output): Decision {
   const { plan, cursor } = state;
-  const validate = (samples: number, parts: number): Decision =>
-    evaluate(state, { split: 'validation', restoreDigest: '', parts, subset: { samples, sums } });
+  const [stage, ownPlan] = [currentStage(state), stagePlan(state, cursor.stage)];
+  // The learning rate is not the cause before the first step.
+  const recovery = mayDiverge(ownPlan, stage) && cursor.step >= stage.firstStep && { mayDiverge: { sums } };
+  const validate = (reason: string, samples: number, parts: number): Decision =>
+    evaluate(
+      { ...state, reason },
+      { split: 'validation', restoreDigest: '', parts, subset: { samples, sums }, ...recovery },
+    );
   const purpose = purposeOfStop(state);
   switch (purpose) {
     case 'start':
-      return validate(plan.samples.validation, plan.parts.validation);
+      return validate('validating the initial model', plan.samples.validation, plan.parts.validation);
     case 'subset': {
-      const { samples = 0, parts = 0 } = stagePlan(state, cursor.stage).subset ?? {};
-      return validate(samples, parts);
+      const { samples = 0, parts = 0 } = ownPlan.subset ?? {};
+      return validate('validating on a subset', samples, parts);
     }
     case 'rateCheck':
       return continueOrRestart(
-        withStage(state, { losses: judgeLoss(currentStage(state), cursor.step, sums) }),
+        withStage(state, { losses: judgeLoss(ownPlan, stage, { step: cursor.step, sums }) }),
         now,
         sums,
       );
@@ -39,6 +45,15 @@ export function onStopped(state: JobState, now: number, sums: EpochSums__Output)
 /** Continues after the validation that onStopped() has started. */
 export function onStopValidated(state: JobState, now: number, validation: Metrics, sums: EpochSums__Output): Decision {
   return continueOrRestart(withValidation(state, now, validation), now, sums);
+}
+
+/** Abandons a first epoch whose steps or validation were not finite. Without a restart left, the stage ends. */
+export function onDiverged(given: JobState, now: number, sums: EpochSums__Output): Decision {
+  const state = withStage(given, { steps: 0, epochsDone: 0, epochs: [] });
+  const [stage, { step }] = [currentStage(state), state.cursor];
+  const restart = restartFor(state.plan, stage, { step, initialLoss: stage.losses?.initial ?? stage.start?.loss ?? 0 });
+  if (restart) return restartStage(state, now, restart);
+  return continueEpoch(withStage(state, { divergedAt: step }), sums, initialEntry(state));
 }
 
 function continueOrRestart(state: JobState, now: number, sums: EpochSums__Output): Decision {
@@ -65,8 +80,7 @@ function purposeOfStop(state: JobState): Stop['purpose'] {
 /** Starts the stage again from its initial state. Steps keep counting, and the unfinished epoch's number is used again. */
 function restartStage(state: JobState, now: number, restart: StageRestart): Decision {
   const { losses: _, subset, restarts = [], ...stage } = currentStage(state);
-  invariant(stage.entry !== undefined, 'a stage that can restart must record its initial state');
-  const { name, optimizerState } = stagePlan(state, stage.stage);
+  const { name } = stagePlan(state, stage.stage);
   const [step, firstStep] = [restart.step, restart.step + 1];
   const again = {
     ...stage,
@@ -81,8 +95,11 @@ function restartStage(state: JobState, now: number, restart: StageRestart): Deci
     name,
     ...restart,
   });
-  return continueEpoch(restarted, null, {
-    restoreDigest: stage.entry.digest,
-    resetOptimizer: optimizerState === 'reset',
-  });
+  return continueEpoch(restarted, null, initialEntry(state));
+}
+
+function initialEntry(state: JobState) {
+  const { stage, entry } = currentStage(state);
+  invariant(entry !== undefined, 'a stage that can restart must record its initial state');
+  return { restoreDigest: entry.digest, resetOptimizer: stagePlan(state, stage).optimizerState === 'reset' };
 }

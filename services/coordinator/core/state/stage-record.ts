@@ -27,6 +27,8 @@ export interface StageRecord {
   readonly start?: Metrics;
   readonly losses?: LossRecord;
   readonly restarts?: readonly StageRestart[];
+  /** Set if the stage has diverged after its last restart. Its epoch ends with this step, on its initial weights. */
+  readonly divergedAt?: number;
   /** The stage's initial state, in jobs that can roll back. */
   readonly entry?: StoredState;
   /** Set if the stage was rolled back. Its metrics remain, but its states are deleted. */

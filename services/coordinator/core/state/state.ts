@@ -9,6 +9,7 @@ import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { CheckpointTaken__Output } from '@thaw/proto/gen/thaw/v1/CheckpointTaken.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { HeadScore__Output } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
+import type { PassWork__Output } from '@thaw/proto/gen/thaw/v1/PassWork.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { ActivitySeconds } from '@thaw/results/activities.ts';
 import type { LogEntry } from '@thaw/results/job-event.ts';
@@ -89,8 +90,10 @@ export interface JobState {
   readonly head?: ChosenHead;
   /** Set once the extraction pass is complete. */
   readonly isPassOver?: true;
-  /** The duration of the extraction pass, and the epoch whose time includes it. */
-  readonly passTime?: { readonly epoch: number; readonly seconds: number };
+  /** When the running pass began. Its time does not count toward the epoch that follows. */
+  readonly passStartedAt?: number;
+  /** The first trainer's description of the running pass. */
+  readonly passWork?: PassWork__Output;
   /** The first stage for whose features the shared store may lack room; absent if all of them fit. */
   readonly firstUnsharedStage?: number;
   /** Highest directive revision so far; it keeps growing when the job is resumed. */
@@ -249,6 +252,8 @@ export type Work =
       readonly subsetSamples?: number;
       /** Set for a validation within an epoch: the subset's size, and the training sums with which the epoch continues. */
       readonly subset?: { readonly samples: number; readonly sums: EpochSums__Output };
+      /** Set if an output that is not finite restarts the stage: the sums of the epoch that is then abandoned. */
+      readonly mayDiverge?: { readonly sums: EpochSums__Output };
     }
   | { readonly kind: 'store'; readonly member: number }
   | { readonly kind: 'rankBlocks'; readonly restoreDigest: string }
@@ -277,8 +282,10 @@ export interface TrainWork {
   readonly stopSamples?: number;
   /** The first step since the stage's last restart. */
   readonly stageFirstStep: number;
+  /** Set if divergence restarts the stage instead of failing the job. */
+  readonly mayDiverge?: true;
   /** Set once the stage has restarted. */
-  readonly restarts?: { readonly abandonedSteps: number; readonly rateFactor: number };
+  readonly restarts?: Readonly<Record<'abandonedSteps' | 'abandonedRounds' | 'rateFactor', number>>;
   /** The state to load first: a digest, `sourceState` for the pretrained weights, or empty for none. */
   readonly restoreDigest: string;
   /** Incarnations that restore the state while the others hold it; if empty, all restore it, if there is one. */
@@ -449,7 +456,7 @@ export type Result = Pick<
   Report__Output,
   'trained' | 'evaluated' | 'stored' | 'finished' | 'ranked' | 'halted' | 'prepared' | 'result'
 > &
-  Partial<Pick<Report__Output, 'features' | 'completions'>>;
+  Partial<Pick<Report__Output, 'features' | 'completions' | 'diverged'>>;
 
 /** A finished stage, as the stage cache stores it. */
 export interface StageResult {

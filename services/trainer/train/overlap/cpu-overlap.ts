@@ -75,6 +75,9 @@ function beginStep(
           forecast[i] = (value[i] as number) + forecastSteps * ((value[i] as number) - (forecast[i] as number));
       return applied;
     },
+    skip() {
+      for (const { value, forecast } of tensors) forecast.set(value);
+    },
     close: async () => undefined,
   };
 }

@@ -125,6 +125,10 @@ function beginStep(options: StepOptions, parts: OverlapParts, step: number): Ove
         totals.dispose();
       }
     },
+    skip() {
+      const weights = (state.matrices[0] as Chunks).map((chunk) => device.share(chunk));
+      disposeAll(forecast.splice(0, 1, weights).flat());
+    },
     async close() {
       await Promise.allSettled([...shards, transfer.close()]);
       disposeAll(sum.flat());

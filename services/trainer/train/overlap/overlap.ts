@@ -29,6 +29,8 @@ export interface OverlappedStep {
    * begin. The model's weights stay as they are. Throws NonFinite.
    */
   apply(reduced: StepResult, learningRate: number, queued: () => void): Promise<Applied>;
+  /** Replaces apply() in a skipped step. The forecast may have caused the skip, so the state's weights replace it. */
+  skip(): void;
   /** Waits for the step's background work, and frees its memory. */
   close(): Promise<void>;
 }
@@ -39,7 +41,11 @@ export function observingUpdates(overlap: Overlap, changed: () => void): Overlap
     ...overlap,
     begin(number) {
       const step = overlap.begin(number);
-      return { ...step, apply: (...given) => step.apply(...given).finally(changed) };
+      const skip = (): void => {
+        step.skip();
+        changed();
+      };
+      return { ...step, skip, apply: (...given) => step.apply(...given).finally(changed) };
     },
   };
 }

@@ -69,6 +69,28 @@ test('a step with NaN in one shard is skipped, or ends the job', async () => {
   await assert.rejects(overlapped({ trouble }), { code: 'NonFinite', message: /step 5: .* gradient of kernel/ });
 });
 
+test('a forecast that causes NaN costs one step', async () => {
+  let fatal: number | undefined;
+  const trouble = (step: number, _shard: number, weights?: Float32Array) => {
+    if (step === 5) fatal ??= weights?.[0];
+    return weights && weights[0] === fatal ? 'NaN' : null;
+  };
+  const { sums } = await overlapped({ trouble, onNonFinite: 'skipRare' });
+  assert.equal(sums.stepsSkipped, 1);
+});
+
+for (const kind of ['NaN', 'huge'] as const) {
+  for (const steps of [{ overlapsSteps: true }, {}] as const) {
+    test(`${kind} losses fail ${JSON.stringify(steps)} steps only in a stage that cannot restart`, async () => {
+      const trouble = (step: number) => (step > 4 ? kind : null);
+      const options = { optimizer: adam, steps: 12, onNonFinite: 'skipRare', trouble, ...steps } as const;
+      await assert.rejects(trained(options), { code: 'NonFinite' });
+      const { sums, tensor } = await trained({ ...options, mayDiverge: true, stops: [8] });
+      assert.deepEqual([sums.hasDiverged, sums.count, tensor.updates], [true, 4 * defaultShards, 4]);
+    });
+  }
+}
+
 test('a failure in the step that is computed ahead surfaces after the step before it is applied', async () => {
   const reduced: number[] = [];
   const trouble = (step: number, shard: number) => (step === 3 && shard === 1 ? assert.fail('unreadable') : null);

@@ -120,6 +120,7 @@ async function reduceStep({ epoch, open, at }: Pipeline, number: number): Promis
   const outcome = await stepOutcome(epoch, { round, local, reduced }, (result, learningRate) =>
     step.apply(result, learningRate, updated.resolve),
   );
+  if (!outcome.applied) step.skip();
   updated.resolve();
   await step.close();
   open.delete(step);

@@ -5,6 +5,7 @@ import { sumOf } from '@thaw/common/data/sum.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { FeatureWork } from '@thaw/proto/gen/thaw/v1/FeatureWork.ts';
 import type { HeadScore } from '@thaw/proto/gen/thaw/v1/HeadScore.ts';
+import type { PassWork__Output } from '@thaw/proto/gen/thaw/v1/PassWork.ts';
 import type { CacheFiller } from '../../cache/cache-filler.ts';
 import type { FeatureStore, SharedRoom } from '../../cache/feature-store.ts';
 import type { SampleRef } from '../../cache/level.ts';
@@ -15,9 +16,10 @@ export interface ChunkExtractor {
   readonly missingRows: readonly number[];
   /** The rows that must be assigned beyond the current chunk, so that loading never pauses. */
   readonly lookaheadRows: number;
+  readonly work?: PassWork__Output;
   room(): SharedRoom;
-  /** Computes a chunk, and starts to load the `upcoming` ones. */
-  extract(chunk: number, upcoming: readonly number[]): Promise<void>;
+  /** Computes a chunk, and starts to load the `upcoming` ones. It calls `onScore` whenever scores() has grown. */
+  extract(chunk: number, upcoming: readonly number[], onScore?: () => void): Promise<void>;
   /** Resolves when the store has all chunks extracted so far, or has refused a write. */
   flush(): Promise<void>;
   /** Whether the store has refused a write since the last resume(). Absent if the chunks store nothing. */
@@ -76,6 +78,7 @@ export async function extractChunks({ link, revision, extractor, featureWork }: 
         capacity,
         room: extractor.room(),
         features,
+        ...(extractor.work && { work: extractor.work }),
         ...(extractor.scores && { scores: extractor.scores() }),
         ...(extractor.isRefused?.() && { refusals: refusals + 1 }),
       },
@@ -125,7 +128,7 @@ export async function extractChunks({ link, revision, extractor, featureWork }: 
     }
     started.add(chunk);
     board.set({ total: board.get('done') + Math.round(chunkRows * (1 + upcoming.length + assigned.laterChunks)) });
-    await extractor.extract(chunk, upcoming);
+    await extractor.extract(chunk, upcoming, () => report(null));
     storing = Promise.all([storing, store(chunk)]).then(
       () => undefined,
       (thrown: unknown) => link.fail(toThawError(thrown)),

@@ -47,12 +47,13 @@ export function headScorer(work: ScoringWork): ChunkExtractor {
     missingRows: cuts.map(() => 1),
     lookaheadRows: 0,
     room: () => 'job',
-    async extract(depth) {
+    async extract(depth, _upcoming, onScore) {
       const byPooling = await readExamples(work, work.depths.at(depth), poolings);
       for (const [index, pooling] of poolings.entries()) {
         const examples = byPooling[index] as Example[];
         const score = await scoreOf(work, examples);
         scores.push({ cut: cuts[depth] as string, pooling, score, samples: examples.length });
+        onScore?.();
       }
     },
     flush: async () => undefined,

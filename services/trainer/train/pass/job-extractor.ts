@@ -1,14 +1,16 @@
 // The extraction pass of a real job: its samples, their chunks, and the stage's feature source that computes them.
 
 import { spreadOver } from '@thaw/common/data/evaluation-parts.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { checkedTestStride } from '@thaw/job/remote-data.ts';
 import { fitsOnValidation } from '@thaw/job/total-test-views.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { hasFixedPositions, openBlocksMax, samplePositions } from '../../cache/block-positions.ts';
 import type { CacheFiller } from '../../cache/cache-filler.ts';
+import { copiesAhead } from '../../cache/copy-level.ts';
 import type { FeatureStore } from '../../cache/feature-store.ts';
-import { copyRefs, refKey, type SampleRef } from '../../cache/level.ts';
+import { copyRefs, isCopyRef, refKey, type SampleRef } from '../../cache/level.ts';
 import { lengthsIn } from '../../data/text-lengths.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import type { LoadedModel } from '../stage/load-job-model.ts';
@@ -50,7 +52,12 @@ export async function jobExtractor(
   // Unless the chunks consist of whole blocks, only a long queue of samples fills a GPU's fixed positions.
   const isRagged = isPositioned && (job.data.views > 1 || manifest.sets.train.timeRanges !== undefined);
   const lookaheadRows = blockSize * (blocksAhead + (isRagged ? openBlocksMax : 0));
-  return sharingExtractor(ordered, { features, store, lookaheadRows });
+  if (!job.stages.some(({ readsCopies }) => readsCopies))
+    return sharingExtractor(ordered, { features, store, lookaheadRows });
+  const extractor = sharingExtractor(ordered, { features, store, lookaheadRows: Math.max(lookaheadRows, copiesAhead) });
+  const makesCopies = features.countUnshared(copyRefs(refs)) > sumOf(extractor.missingRows) / 2;
+  const counted = ordered.filter((own, chunk) => makesCopies || extractor.missingRows[chunk] || !own.every(isCopyRef));
+  return { ...extractor, work: { makesCopies, chunks: counted.length } };
 }
 
 /**

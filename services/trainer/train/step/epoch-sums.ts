@@ -20,7 +20,12 @@ export function addRound(location: Location, sums: EpochSums__Output, outcome: R
     if (!Number.isSafeInteger(total)) throw tooLarge(location, round.last, { name, total });
     totals[name] = total;
   }
-  return { count: sums.count + reduced.count, stepsSkipped, learningRate, totals };
+  return { ...sums, count: sums.count + reduced.count, stepsSkipped, learningRate, totals };
+}
+
+/** False for a loss that addRound() rejects whatever the sums are. */
+export function isSummable(loss: number): boolean {
+  return Number.isSafeInteger(Math.round(loss * fixedPointScale));
 }
 
 function tooLarge({ runtime, directive }: Location, step: number, sum: { name: string; total: number }): ThawError {

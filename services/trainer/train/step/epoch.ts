@@ -8,7 +8,7 @@ import { overlappedSteps } from '../overlap/overlapped-steps.ts';
 import { trainRound } from '../rounds/local-steps.ts';
 import { addRound, requireSamples } from './epoch-sums.ts';
 import type { EpochWork, RoundOutcome } from './epoch-work.ts';
-import { requireRareSkips } from './non-finite.ts';
+import { isNonFiniteError, requireRareSkips } from './non-finite.ts';
 import { isFirstRound, observeRound } from './observe-step.ts';
 import { type RunningEpoch, startEpoch } from './running-epoch.ts';
 import type { StepClock } from './step-clock.ts';
@@ -36,8 +36,7 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
   for await (const outcome of trainRounds(epoch)) {
     const { round } = outcome;
     const { acknowledgedSyncPoint, bytes } = outcome.reduced;
-    sums = addRound(work, sums, outcome);
-    if (outcome.stepsNonFinite > 0) requireRareSkips(work, round.last, sums.stepsSkipped);
+    sums = checkedSums(work, sums, outcome);
     appliedStep = round.last;
     reducedBytes += bytes.sent + bytes.received;
     work.applied(appliedStep, sums);
@@ -47,12 +46,28 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
     await checkpoints.afterStep({ term, revision, rank, step: appliedStep, acknowledgedSyncPoint, endStoredBy, sums });
     if (checkpoints.isHaltAgreed({ revision, acknowledgedSyncPoint })) break;
   }
-  if (appliedStep === directive.lastStep) requireSamples(work, sums);
+  if (appliedStep === directive.lastStep && !sums.hasDiverged) requireSamples(work, sums);
   const computeNext = async (): Promise<void> => {
     if (localStepsOf(runtime.stage) === 1 && !runtime.stage.overlapsSteps)
       await computeGradients(epoch, appliedStep + 1);
   };
   return { sums, reducedBytes, appliedStep, seconds: epoch.clock.total, computeNext };
+}
+
+/**
+ * Throws NonFinite if training has diverged, unless the stage can restart. All members then train on to the directive's
+ * stop, so a halt or a checkpoint on the way needs no special case.
+ */
+function checkedSums(work: EpochWork, before: EpochSums__Output, outcome: RoundOutcome): EpochSums__Output {
+  let sums = before;
+  try {
+    sums = addRound(work, before, outcome);
+    if (outcome.stepsNonFinite > 0) requireRareSkips(work, outcome.round.last, sums.stepsSkipped);
+    return sums;
+  } catch (thrown) {
+    if (!work.directive.mayDiverge || !isNonFiniteError(thrown)) throw thrown;
+    return { ...sums, hasDiverged: true };
+  }
 }
 
 /** The state is that of the latest outcome until the next one is requested. */

@@ -62,3 +62,7 @@ export function requireRareSkips(
     { data: { stage, step } },
   );
 }
+
+export function isNonFiniteError(thrown: unknown): boolean {
+  return thrown instanceof ThawError && thrown.code === 'NonFinite';
+}

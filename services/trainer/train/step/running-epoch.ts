@@ -58,7 +58,7 @@ function exchangeNumber({ directive, runtime }: EpochWork, round: Round): number
   if (localSteps === 1) return round.first;
   const earlierEpochs = (epochFirstStep - stageFirstStep) / runtime.stepsPerEpoch;
   const inEpoch = (round.first - epochFirstStep) / localSteps;
-  const { abandonedSteps = 0 } = restarts ?? {};
-  const first = stageFirstStep - abandonedSteps + abandonedSteps / localSteps;
+  const { abandonedSteps = 0, abandonedRounds = 0 } = restarts ?? {};
+  const first = stageFirstStep - abandonedSteps + abandonedRounds;
   return first + earlierEpochs * roundsPerEpoch(runtime.stepsPerEpoch, localSteps) + inEpoch;
 }

@@ -5,6 +5,7 @@ import type { Round } from '@thaw/schedule/rounds.ts';
 import { unpackMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { StepContribution, StepResult } from '../../collective/collective.ts';
 import type { Applied } from '../state/update-rule.ts';
+import { isSummable } from './epoch-sums.ts';
 import type { RoundOutcome } from './epoch-work.ts';
 import { isSkipped, nonFiniteParts } from './non-finite.ts';
 import { samplesAfter } from './reading-order.ts';
@@ -55,6 +56,8 @@ export async function stepOutcome(
   const { metrics, statistics } = unpackMetrics(reduced.statistics);
   if (isSkipped(epoch, step, nonFiniteParts(epoch.runtime, { ...reduced, statistics })))
     return { ...common, metrics: null, applied: null, stepsSkipped: 1, stepsNonFinite: 1 };
-  const applied = reduced.weight > 0 ? await apply({ ...reduced, step, statistics }, learningRate) : null;
+  // The gradient of such a loss can overflow the optimizer's state.
+  const applied =
+    reduced.weight > 0 && isSummable(reduced.loss) ? await apply({ ...reduced, step, statistics }, learningRate) : null;
   return { ...common, metrics, applied, stepsSkipped: applied ? 0 : 1, stepsNonFinite: 0 };
 }

@@ -44,7 +44,9 @@ export interface Options {
   readonly normalizesRounds?: boolean;
   readonly emaDecay?: number;
   readonly onNonFinite?: 'fail' | 'skipRare' | 'skipStep';
-  readonly trouble?: (step: number, shard: number) => 'empty' | 'NaN' | null;
+  readonly mayDiverge?: true;
+  /** `huge` is a finite loss that is too large for the epoch's sums. */
+  readonly trouble?: (step: number, shard: number, weights?: Float32Array) => 'empty' | 'NaN' | 'huge' | null;
 }
 
 export async function trained({
@@ -77,8 +79,9 @@ export async function trained({
   const gradients = ({ step, shard }: { step: number; shard: number }, gradient: Float32Array) => {
     computed.push(step);
     gradient.set(gradientAt(weights, step, shard, noise));
-    if (trouble?.(step, shard) === 'NaN') gradient[3] = Number.NaN;
-    return { gradient, loss: 0.5, metrics: { correct: 1 }, moments: new Float32Array(0) };
+    const found = trouble?.(step, shard, weights);
+    if (found === 'NaN') gradient[3] = Number.NaN;
+    return { gradient, loss: found === 'huge' ? 1e12 : 0.5, metrics: { correct: 1 }, moments: new Float32Array(0) };
   };
   const writeWeights: StepOptions['model']['writeWeights'] = (values) => {
     weights = values.get('kernel')?.data.slice() as Float32Array;
@@ -128,7 +131,12 @@ export async function trained({
   let sums = noSums;
   try {
     for (const [index, stopStep] of [...stops, steps].entries()) {
-      const range = { firstStep: (stops[index - 1] ?? 0) + 1, stopStep, lastStep: steps };
+      const range = {
+        firstStep: (stops[index - 1] ?? 0) + 1,
+        stopStep,
+        lastStep: steps,
+        mayDiverge: options.mayDiverge,
+      };
       const directive = { stage: 0, epoch: 0, stageFirstStep: 1, epochFirstStep: 1, priorSums: sums, ...range };
       ({ sums } = await trainEpoch({ ...work, directive } as unknown as EpochWork));
     }
