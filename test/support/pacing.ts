@@ -8,6 +8,8 @@ import { repositoryRoot } from '../../services/setup/locations.mjs';
 export interface Pacing {
   /** Variables for the run. They also enable the step log. */
   readonly env: NodeJS.ProcessEnv;
+  /** Lets the run continue up to a later step. */
+  moveTo(step: number): Promise<void>;
   /** Lets the run continue at full speed. */
   release(): Promise<void>;
 }
@@ -30,15 +32,17 @@ export function slowSteps(folder: string, { from = 1, milliseconds = 1000 } = {}
   return pacing(folder, { from, milliseconds });
 }
 
-async function pacing(folder: string, settings: object): Promise<Pacing> {
+async function pacing(folder: string, { from = 0, ...settings }: Record<string, number | string>): Promise<Pacing> {
   const file = path.join(folder, 'pacing');
-  await writeFile(file, '');
+  const moveTo = (step: number | string): Promise<void> => writeFile(file, String(step));
+  await moveTo(from);
   return {
     env: {
       NODE_OPTIONS: `--require ${JSON.stringify(path.join(repositoryRoot, 'test/support/pacing.cjs'))}`,
       THAW_LOG_LEVEL: 'debug',
       THAW_TEST_PACING: JSON.stringify({ file, ...settings }),
     },
+    moveTo,
     release: () => rm(file),
   };
 }

@@ -1,0 +1,3 @@
+import { testOutcome } from './matrix.ts';
+
+await testOutcome('diverged', ['taken over']);

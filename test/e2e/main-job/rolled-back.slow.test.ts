@@ -1,0 +1,3 @@
+import { testOutcome } from './matrix.ts';
+
+await testOutcome('rolled back', ['interrupted']);
