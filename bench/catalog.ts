@@ -313,6 +313,13 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { datasets: 'a folder of MP4 videos of 10 s', images: '640 (clips)', folder: 'keeps the logs' },
       load: async () => (await import('./large-video/phases.ts')).benchPhases,
     },
+    'full-size': {
+      summary: 'A whole job on 250,000 videos in a bucket, with faults',
+      note: 'Takes two hours on two cores, and 10 GB of disk space. Results accumulate.',
+      options: { sizes: '25000,250000 (videos)', folder: 'PATH (a stopped benchmark continues there)' },
+      accumulates: true,
+      load: async () => (await import('./large-video/full-size/full-size.ts')).benchFullSize,
+    },
     'video-plan': {
       summary: 'The planned GPU hours of a job on 250,000 videos',
       note: 'Uses the decoding times that the copies benchmark has stored.',
