@@ -48,7 +48,8 @@ import { blobMetrics, callMetrics, sampleMetrics } from './metrics/traffic-metri
 import { resultExporter } from './output/export-result.ts';
 import { removeExport } from './output/output-folder.ts';
 import { removeRunAddress, writeRunAddress } from './output/run-address.ts';
-import { recoveredState } from './resume/recover-state.ts';
+import { recoveredCheckpoints, recoveredState } from './resume/recover-state.ts';
+import { readHistory } from './resume/run-history.ts';
 import { loadCheckpoint, type StartOptions, type StartState, startState, stateLost } from './resume/start-state.ts';
 import { Coordinator } from './runtime/coordinator.ts';
 import type { CoordinatorPorts } from './runtime/ports.ts';
@@ -184,11 +185,9 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
     const initial = initialState(plan, { uid, runToken, coordinatorId, term: 1 });
     const recovered = options.history ? recoveredState(initial, options.history) : initial;
     const claimed = await store.take(recovered);
-    // A coordinator that could not take the job over has left an empty state.
-    const stored = claimed.eventSequence === 0 && recovered !== initial ? recovered : claimed;
     await options.taken();
     const stream = await openEventStream(broker, uid, resultFiles(options.out).events);
-    if (stored.eventSequence === 0 && stream.written > 0) throw stateLost(options.out, stream.written);
+    const stored = claimed.eventSequence < stream.written ? await caughtUp(claimed, stream.written, options) : claimed;
     const logged = continueLog(stored, stream.written);
     const taken = options.takeOver ? withPause(logged, plan.pause) : logged;
     const begun = await startState(taken, {
@@ -202,6 +201,14 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
   } finally {
     await Promise.race([broker.close(), delay(closingMilliseconds, undefined, { ref: false })]);
   }
+}
+
+/** Completes a state that lags behind the event log, because the broker's store is damaged or missed the last writes. */
+async function caughtUp(claimed: JobState, written: number, { out, history }: RunOptions): Promise<JobState> {
+  if (history) return recoveredState(claimed, history);
+  if (claimed.eventSequence === 0) throw stateLost(out, written);
+  // The trainers of a job that is taken over keep their directive.
+  return { ...claimed, ...recoveredCheckpoints(await readHistory(out)) };
 }
 
 interface Parts extends StartState {
@@ -239,14 +246,15 @@ async function coordinate({
   // Must run before any child process starts, which would otherwise outlive a run that was just cancelled.
   options.started({ cancel, stop: stopOrCancel });
   // A trial that is paused to be compared has no report yet.
-  const duplicateSearch = prepared.plan.pause
-    ? null
-    : searchInBackground({
-        ...prepared,
-        task: prepared.job.task,
-        cacheDirectory,
-        failed: (reason) => log.warn({ reason }, 'the search for near-duplicates across splits failed'),
-      });
+  const duplicateSearch =
+    prepared.plan.pause || prepared.plan.lacksSamples
+      ? null
+      : searchInBackground({
+          ...prepared,
+          task: prepared.job.task,
+          cacheDirectory,
+          failed: (reason) => log.warn({ reason }, 'the search for near-duplicates across splits failed'),
+        });
   const needs = trainerNeeds(prepared);
   const preprocessors = preprocessorsOf(prepared, options, { taken, firstEvent });
   const ports: CoordinatorPorts = {

@@ -25,7 +25,7 @@ import { saveDataset } from './output/saved-dataset.ts';
 import { type JobText, readSavedJob, type SavedJob, writeSavedJob } from './output/saved-job.ts';
 import { concludeRun } from './repeat/conclude-run.ts';
 import { withServed } from './repeat/served-model.ts';
-import { prepareRun, type RunPreparation } from './resume/prepare-run.ts';
+import { prepareRun, type RunPreparation, replaceEarlier } from './resume/prepare-run.ts';
 import { finishPlan } from './resume/run-history.ts';
 import { type NatsUrls, type RunOptions, runJob, type ShutdownHandle } from './run-job.ts';
 import { bucketWaitStatus } from './runtime/bucket-wait.ts';
@@ -77,23 +77,26 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
     prepared: alone,
     history,
     changes,
+    isNew,
+    startsOver,
   } = await Promise.race([prepareRun(given, savedJob), early.requested]).catch((thrown: unknown) => {
     throw savedJob && !options.given ? withMovedHint(thrown, out) : thrown;
   });
-  const prepared = await withServed(alone, out);
+  let prepared = await withServed(alone, out);
   // A job that is running must not fail for a permission that it has lost since. Its trainers report that.
   const checking = prepared.sharedBucket && !takeOver ? checkPackBucket(prepared.sharedBucket) : undefined;
   const readOnly = await Promise.race([checking, early.requested]);
   endPreparation();
   const cache = { ...options, isWorkspace: options.dismissed !== undefined };
   if (!takeOver && !history) requireRoomForCopies(prepared, cache);
+  if (startsOver) prepared = await replaceEarlier(prepared, out, startsOver);
   const warning = readOnly ?? cacheWarning(prepared, cache);
   const plan = planWithOptions(prepared, text, { ...options, history, cacheWarning: warning });
   const isContinued = plan.earlierJob?.isResumed === true;
   const { uid, ...claimed } = await claim(options, prepared);
   // A restarted coordinator reads the saved job file, which must therefore follow corrections and moved datasets.
-  if (!takeOver) await writeSavedJob(out, text, prepared, changes, options.stagesSince);
-  await saveDataset(out, prepared);
+  if (isNew || !takeOver) await writeSavedJob(out, text, prepared, changes, options.stagesSince);
+  await saveDataset(out, prepared, isNew);
   const token = await openToken(out, options.token);
   const log = options.openLog();
   let isOurs = !takeOver && !isContinued;

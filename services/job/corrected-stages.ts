@@ -4,8 +4,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { optimizerKind, withSettingsOf } from './corrections.ts';
+import type { ResolvedJob } from './resolved-job.ts';
 import type { JobSpec } from './schema/job.ts';
-import { optimizerSchema } from './schema/train.ts';
 
 /** How far a stopped run has come. */
 export interface TrainedSoFar {
@@ -16,26 +16,23 @@ export interface TrainedSoFar {
 }
 
 export interface EditedRun extends TrainedSoFar {
-  readonly stored: readonly ResolvedStage[];
-  /** The job file of the stored stages, and that of the resume. */
+  readonly stored: ResolvedJob;
+  /** The job file of the stored job, and that of the resume. */
   readonly before: JobSpec;
   readonly now: JobSpec;
 }
 
 /** `fresh` are the stages that a new run of the job file would have. */
 export function correctedStages(fresh: readonly ResolvedStage[], run: EditedRun): ResolvedStage[] {
-  const corrected = run.stored.map((stage, index) =>
+  return run.stored.stages.map((stage, index) =>
     index < run.endedStages ? stage : correctedStage(stage, counterpartOf(stage, fresh), index, run),
   );
-  if (isDeepStrictEqual(uncorrectable(run.before), uncorrectable(run.now))) return corrected;
-  // Any other edit must reach the job digest, which shows whether it changes the job.
-  return fresh.map((stage, index) => withSettingsOf(stage, corrected[index] ?? stage));
 }
 
 function correctedStage(stage: ResolvedStage, fresh: ResolvedStage, index: number, run: EditedRun): ResolvedStage {
   const [before, now] = [writtenSettings(run.before, index), writtenSettings(run.now, index)];
   const isEdited = (field: keyof typeof now): boolean =>
-    !isDeepStrictEqual([before.recipe, before[field]], [now.recipe, now[field]]);
+    !isDeepStrictEqual([before.preset, before[field]], [now.preset, now[field]]);
   return withSettingsOf(stage, {
     ...stage,
     ...(isEdited('learningRate') && { learningRate: fresh.learningRate }),
@@ -61,39 +58,14 @@ function atLeast(length: ResolvedStage['length'], begun: TrainedSoFar['begun']):
     : { ...length, steps: Math.max(length.steps, begun.steps) };
 }
 
-/** The fields of a job file that set a stage's correctable values. The recipe sets all of them. */
-function writtenSettings({ defaults, train }: JobSpec, index: number) {
+/** The fields of a job file that set a stage's correctable values. The preset sets all of them. */
+function writtenSettings({ train }: JobSpec, index: number) {
   const stage = train.schedule?.stages?.[index];
   return {
-    recipe: [defaults, train.schedule?.preset],
+    preset: train.schedule?.preset,
     learningRate: stage?.learningRate ?? train.optimizer?.[optimizerKind(train)]?.learningRate,
     warmup: stage?.warmup,
     patience: stage?.advanceOn?.patience,
     length: [stage?.epochs ?? train.schedule?.epochs, stage?.steps],
-  };
-}
-
-/** The other fields of a job file that the stages depend on. The sources have digests of their own. */
-function uncorrectable({ defaults, model, data, train, output }: JobSpec): object {
-  const { optimizer, schedule, gradientClip: _clip, onNonFinite: _onNonFinite, ...training } = train;
-  const kind = optimizerKind(train);
-  return {
-    defaults,
-    model: { ...model, source: null },
-    data: [data.shards, data.views, data.augment],
-    metric: output.metric,
-    training,
-    optimizer: optimizerSchema.parse({ [kind]: { ...optimizer?.[kind], learningRate: 1 } }),
-    preset: schedule?.preset,
-    headSamples: schedule?.headSamples,
-    validationInterval: schedule?.validationInterval,
-    stages: schedule?.stages?.map((stage) => ({
-      ...stage,
-      learningRate: null,
-      warmup: null,
-      epochs: null,
-      steps: null,
-      advanceOn: stage.advanceOn && { ...stage.advanceOn, patience: null },
-    })),
   };
 }

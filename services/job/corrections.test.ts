@@ -3,12 +3,11 @@ import { it } from 'node:test';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import type { EditedRun } from './corrected-stages.ts';
-import { changesBetween, lowerRateSettings, settingAdvice, withoutCorrections } from './corrections.ts';
-import { jobDigest } from './job-digest.ts';
+import { changesBetween, lowerRateSettings, settingAdvice } from './corrections.ts';
 import type { JobFacts } from './job-facts.ts';
 import { parseJobFile } from './parse.ts';
 import { resolveJob } from './resolve.ts';
-import type { ResolvedJob } from './resolved-job.ts';
+import { resumedJob } from './resumed-job.ts';
 
 const text = aTinyJob({ spec: { model: { head: undefined }, data: { shards: undefined }, train: undefined } });
 
@@ -22,14 +21,10 @@ function resolved(set: readonly string[], samples = 500, run?: Omit<EditedRun, '
     format: 'imageFolder',
     samples: { settings: {}, augment: [], warnings: [] },
   } as unknown as JobFacts;
-  const job = resolveJob(parsed, facts, { resumed: run && { ...run, now: parsed.job.spec } });
-  const stopped = { stored: job.stages, before: parsed.job.spec, endedStages: 0 };
+  const fresh = resolveJob(parsed, { ...facts, hasTensorflow: true });
+  const job = run ? resumedJob({ ...run, now: parsed.job.spec }, parsed, fresh) : fresh;
+  const stopped = { stored: job, before: parsed.job.spec, endedStages: 0 };
   return { job, stopped, advice: lowerRateSettings(parsed.job.spec, job) };
-}
-
-function isAccepted(before: ResolvedJob, now: ResolvedJob): boolean {
-  const digests = { model: 'sha256:0', data: '' } as const;
-  return jobDigest(withoutCorrections(now, before), digests) === jobDigest(before, digests);
 }
 
 const ownStages =
@@ -43,7 +38,6 @@ for (const schedule of [ownStages, ...presets.map((preset) => `train.schedule.pr
         const { job, stopped, advice } = resolved(set, samples);
         for (const [stage, setting] of advice.entries()) {
           const corrected = resolved([...set, String(setting)], samples, stopped).job;
-          assert.ok(isAccepted(job, corrected), String(setting));
           assert.ok(
             Number(corrected.stages[stage]?.learningRate) < Number(job.stages[stage]?.learningRate) / 9,
             String(setting),
@@ -69,12 +63,10 @@ for (const [setting, field] of [
 ] as const) {
   it(`a resume ${field ? 'accepts' : 'rejects'} ${setting}`, () => {
     const { job: before, stopped } = resolved([ownStages]);
-    const now = resolved([ownStages, setting], 500, stopped).job;
-    assert.equal(isAccepted(before, now), field !== null);
-    assert.deepEqual(
-      changesBetween(before, now).map((change) => change.field),
-      field ? [field] : [],
-    );
+    const resume = () =>
+      changesBetween(before, resolved([ownStages, setting], 500, stopped).job).map((change) => change.field);
+    if (field) assert.deepEqual(resume(), [field]);
+    else assert.throws(resume, { code: 'OutputConflict', message: new RegExp(`found ${setting.slice(0, 9)}`) });
   });
 }
 

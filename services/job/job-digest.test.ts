@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
-import { digestedFields } from './job-digest.ts';
+import { decisiveFields } from './job-digest.ts';
 
 // A run resumes only with the same digest, so unused fields must not appear in it.
 test("optional settings, such as calibration, are left out of a job's hash unless they are set", () => {
@@ -20,14 +20,14 @@ test("optional settings, such as calibration, are left out of a job's hash unles
     weights: 'best',
     metric: 'accuracy',
   };
-  assert.deepEqual(digestedFields(plain), expected);
+  assert.deepEqual(decisiveFields(plain), expected);
 
   const more = {
     trainers: { threads: 3, products: 'bfloat16' },
     output: { calibrate: 'temperature' },
     retention: { source: 'file:old' },
   };
-  assert.deepEqual(digestedFields(resolvedTinyJob({ spec: more })), {
+  assert.deepEqual(decisiveFields(resolvedTinyJob({ spec: more })), {
     ...expected,
     products: 'bfloat16',
     calibrate: 'temperature',

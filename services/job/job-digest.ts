@@ -1,17 +1,11 @@
 // Identifies a job's computation. The digest covers the resolved job and the model and data digests. It excludes fields
 // that cannot affect the weights: the name, the number and placement of trainers, and source and output paths.
 
-import { limitInDigests } from '@thaw/common/data/bad-sample-limit.ts';
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 
 export function jobDigest(job: ResolvedJob, digests: { readonly model: Digest; readonly data: string }): Digest {
-  return digestOfJson({ ...digestedFields(job), digests });
-}
-
-/** The decisive fields with the values that the digest covers. */
-export function digestedFields(job: ResolvedJob): Readonly<Record<string, unknown>> {
-  return decisiveFields({ ...job, data: { ...job.data, maxBadSamples: limitInDigests(job.data) } });
+  return digestOfJson({ ...decisiveFields(job), digests });
 }
 
 /** The job fields that affect the trained model. */

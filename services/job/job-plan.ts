@@ -14,6 +14,8 @@ import type { Correction } from './corrections.ts';
 
 export interface JobPlan extends BadSampleLimit {
   readonly name: string;
+  /** The release of Thaw that has made this plan. */
+  readonly release: string;
   readonly jobDigest: string;
   /** Digests of the blobs that a trainer fetches: the resolved job, the graph, the manifest, the weights. */
   readonly artifacts: PlanArtifacts;
@@ -101,6 +103,10 @@ export interface JobPlan extends BadSampleLimit {
   readonly isToFinish?: true;
   /** With `--finish`: the last epoch that was shown as the best. It is repeated if the checkpoint precedes it. */
   readonly shownBestEpoch?: number;
+  /** With `--finish`: why the samples cannot be read. The model is then exported without a test. */
+  readonly lacksSamples?: string;
+  /** Set if only the determinism check can show that the pretrained model is the one that the run started with. */
+  readonly isModelUnverified?: true;
   /** The settings that resumes have changed, oldest first. */
   readonly corrections?: readonly Correction[];
   /** For each stage, how to lower its learning rate if it diverges; null if no field sets it. */

@@ -306,20 +306,6 @@ test("all settings in the train section are preserved when the job's defaults ar
   assert.deepEqual(resolvedTinyJob({ spec: { train } }).train, expected);
 });
 
-test('a resumed run keeps its previous micro-batch size, unless the job file specifies a size', () => {
-  const sizesOf = (microBatch: number | undefined) => {
-    const { train, stages } = resolvedTinyJob({ spec: { train: { microBatch } } }, { overrides: { microBatch: 5 } });
-    return [train.microBatch, stages[0]?.microBatch];
-  };
-  assert.deepEqual(
-    [sizesOf(undefined), sizesOf(7)],
-    [
-      [5, 5],
-      [7, 7],
-    ],
-  );
-});
-
 test("a job can override the model's default export formats and the layer at which its backbone is cut", () => {
   const chosen = (spec: Fields) => {
     const { output, model } = resolvedTinyJob({ spec }, { facts: { formats: ['safetensors'], defaultCut: 'last' } });

@@ -8,7 +8,6 @@ import { type Optimizer, type ResolvedStage, regularStages } from '@thaw/schedul
 import { type TestViews, viewCount } from '@thaw/tasks/modalities/test-views.ts';
 import { resolveClassWeights, trainingClasses } from '@thaw/tasks/objectives/classification/class-weights.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
-import { correctedStages, type EditedRun } from './corrected-stages.ts';
 import { foldOf } from './fold.ts';
 import type { JobFacts, StageFacts } from './job-facts.ts';
 import { trainSizeOf } from './job-facts.ts';
@@ -39,37 +38,20 @@ export interface Overrides {
   readonly trainers?: number | undefined;
   /** Gives the job the default shards that it would have if the file set train.optimizer. */
   readonly assumesOptimizer?: boolean;
-  /** The original `data.views` of a resumed run; used if the job file does not set it. */
-  readonly views?: number | undefined;
-  /** The original preprocessing of a resumed run, whose sampling is used if the job file does not set it. */
-  readonly preprocessing?: object | undefined;
-  /** The original `train.microBatch` of a resumed run; used if the job file does not set it. */
-  readonly microBatch?: number | undefined;
-  /**
-   * The original `layerDecay` of each stage of a resumed run. The fastai preset computes it with `**`, which Node.js 24
-   * rounds differently, and that would change the job digest.
-   */
-  readonly layerDecays?: readonly number[] | undefined;
-  /** The original `data.shards` of a resumed run, whose default a correction may turn off. */
-  readonly shards?: number | undefined;
-  /** The stages of a resumed run, to which the job file's corrections are applied. */
-  readonly resumed?: EditedRun | undefined;
 }
 
 /** Resolves a job. Throws JobInvalid for threads that the engine does not have. */
 export function resolveJob(parsed: ParsedJob, facts: JobFacts, overrides: Overrides = {}): ResolvedJob {
   const { metadata, spec } = parsed.job;
   const schedule = scheduleFacts(spec, facts, overrides);
-  const stages = stagesOf(schedule).map((stage, index) => {
-    const layerDecay = overrides.layerDecays?.[index] ?? stage.layerDecay;
-    return Math.abs(layerDecay - stage.layerDecay) <= Number.EPSILON ? { ...stage, layerDecay } : stage;
-  });
+  const stages = stagesOf(schedule);
+  const { output, ...operation } = resolveOperation(parsed, facts, overrides);
   return {
     apiVersion,
     name: metadata.name,
     task: spec.task,
     model: resolveModel(parsed, { ...withHeadSamples(schedule), ...facts }),
-    data: resolveData(spec, facts, { views: overrides.views, shards: schedule.shards }),
+    data: resolveData(spec, facts, schedule.shards),
     train: {
       seed: spec.train.seed,
       microBatch: schedule.microBatch,
@@ -83,18 +65,27 @@ export function resolveJob(parsed: ParsedJob, facts: JobFacts, overrides: Overri
       l2: spec.train.l2,
       onNonFinite: spec.train.onNonFinite ?? 'fail',
     },
-    stages: overrides.resumed ? correctedStages(stages, overrides.resumed) : stages,
-    trainers: resolveTrainers(parsed, facts, overrides),
+    stages,
+    ...operation,
     output: {
-      uri: spec.output.uri ?? `file:out/${metadata.name}`,
+      ...output,
       formats: spec.output.formats ?? facts.formats ?? ['tfjs', 'safetensors'],
       weights: spec.output.weights,
       calibrate: spec.output.calibrate,
       metric: selectionMetric(spec, stages),
     },
+    ...(spec.retention && { retention: resolveRetention(spec.retention) }),
+  };
+}
+
+/** Resolves the fields that say where and on how many trainers a job runs. Every resume resolves them again. */
+export function resolveOperation(parsed: ParsedJob, facts: Pick<JobFacts, 'hasTensorflow'>, overrides: Overrides) {
+  const { metadata, spec } = parsed.job;
+  return {
+    trainers: resolveTrainers(parsed, facts, overrides),
+    output: { uri: spec.output.uri ?? `file:out/${metadata.name}` },
     snapshot: spec.snapshot,
     ...(spec.bucket && { bucket: spec.bucket }),
-    ...(spec.retention && { retention: resolveRetention(spec.retention) }),
     ...(spec.repeat && { repeat: { serve: spec.repeat.serve, keep: spec.repeat.keep } }),
   };
 }
@@ -110,11 +101,7 @@ function resolveRetention(retention: NonNullable<JobSpec['retention']>): Resolve
   return { source, maxDrop: maxDrop ?? null, onExceed: onExceed ?? 'stop' };
 }
 
-function resolveData(
-  spec: JobSpec,
-  { format, samples }: JobFacts,
-  { views, shards }: Pick<Overrides, 'views'> & Pick<ResolvedData, 'shards'>,
-): ResolvedData {
+function resolveData(spec: JobSpec, { format, samples }: JobFacts, shards: number): ResolvedData {
   const { task, data, repeat } = spec;
   const { source, columns, encoding, ignore, testViews } = data;
   requireCropped(task, testViews, samples.settings);
@@ -127,7 +114,7 @@ function resolveData(
     split: resolveSplit(data.split, repeat),
     shards,
     augment: samples.augment,
-    views: data.views ?? views ?? (data.augment?.length && !hasLoraPreset(spec) ? augmentedViews : 1),
+    views: data.views ?? (data.augment?.length && !hasLoraPreset(spec) ? augmentedViews : 1),
     ...(testViews && viewCount(testViews) > 1 && { testViews }),
     ...badSampleLimitOf(data),
   };
@@ -161,16 +148,10 @@ export function resolveStages(spec: JobSpec, facts: StageFacts): readonly Resolv
   return stagesOf(scheduleFacts(spec, facts, {}));
 }
 
-function scheduleFacts(given: JobSpec, facts: StageFacts, overrides: Overrides): ScheduleFacts {
-  const withTrain = (fields: Partial<JobSpec['train']>): JobSpec => ({
-    ...given,
-    train: { ...given.train, ...fields },
-  });
-  const optimizer = given.train.optimizer ?? defaultOptimizer(facts);
-  const batch = batchOf({ ...facts, spec: overrides.assumesOptimizer ? withTrain({ optimizer }) : given });
-  const microBatch = given.train.microBatch ?? overrides.microBatch ?? batch.microBatch;
-  // An unchanged default stays unset, because a stage may have a default of its own.
-  const spec = microBatch === batch.microBatch ? given : withTrain({ microBatch });
+function scheduleFacts(spec: JobSpec, facts: StageFacts, overrides: Overrides): ScheduleFacts {
+  const optimizer = spec.train.optimizer ?? defaultOptimizer(facts);
+  const assumed = overrides.assumesOptimizer ? { ...spec, train: { ...spec.train, optimizer } } : spec;
+  const { microBatch, shards } = batchOf({ ...facts, spec: assumed });
   const trainSamples = trainSizeOf(facts.labels) || 1;
   return {
     ...facts,
@@ -178,7 +159,7 @@ function scheduleFacts(given: JobSpec, facts: StageFacts, overrides: Overrides):
     spec,
     preset: presetOf(spec.train.schedule),
     microBatch,
-    shards: given.data.shards ?? overrides.shards ?? batch.shards,
+    shards,
     trainSamples,
     stepsPerEpoch: Math.ceil(trainSamples / (baseShards(spec.data) * microBatch)),
     probeWidth: probeWidthOf(spec, facts),
@@ -207,7 +188,7 @@ function resolveCache({ memory, disk, shared, alsoFor }: NonNullable<ParsedJob['
 
 function resolveTrainers(
   parsed: ParsedJob,
-  facts: JobFacts,
+  facts: Pick<JobFacts, 'hasTensorflow'>,
   { trainers: trainersOverride }: Overrides,
 ): ResolvedJob['trainers'] {
   const { trainers, data } = parsed.job.spec;
@@ -227,7 +208,7 @@ function resolveTrainers(
 }
 
 /** Chooses one engine for the whole job, because engines differ bitwise. Only TensorFlow supports GPUs and bfloat16. */
-function resolveEngine(parsed: ParsedJob, { hasTensorflow }: JobFacts): EngineKind {
+function resolveEngine(parsed: ParsedJob, { hasTensorflow }: Pick<JobFacts, 'hasTensorflow'>): EngineKind {
   const { engine, threads, gpus, products } = parsed.job.spec.trainers;
   if (engine !== 'auto') return engine;
   if (hasTensorflow || gpus > 0 || products === 'bfloat16') return 'tensorflow';

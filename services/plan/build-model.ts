@@ -26,6 +26,8 @@ export interface TrainableModel {
   readonly source: ModelSource;
   /** The trained adapter weights of an earlier run. */
   readonly learned?: AdaptedModel['learned'];
+  /** The source with those weights, and without a pretrained head. */
+  readonly original: ModelSource;
   /** Values of all weights: the source's, and seeded ones of a new head and new adapters. */
   readonly weights: Weights;
 }
@@ -40,17 +42,19 @@ interface BuildOptions {
   readonly classes: readonly string[];
   /** Base folder for a relative `file:` source of adapters. */
   readonly baseDirectory: string;
+  /** The model with its head and without adapters, if it is known. */
+  readonly base?: Graph;
 }
 
 /** Builds the model. Throws HeadMismatch, JobInvalid or an adapter loading error, with the location in the job file. */
 export async function buildTrainableModel(
   inputs: BuildInputs,
-  { classes, baseDirectory }: BuildOptions,
+  { classes, baseDirectory, base }: BuildOptions,
 ): Promise<TrainableModel> {
   const { parsed, job, pretrained } = inputs;
   const { source, cut } = pretrained;
   const { head, adapters } = job.model;
-  const baseGraph = await withHead(inputs);
+  const baseGraph = base ?? (await withHead(inputs));
   const adapted =
     adapters &&
     (await withJobLocation(
@@ -69,6 +73,7 @@ export async function buildTrainableModel(
   return {
     graph,
     source: initial,
+    original: learned ? withAdapterWeights(source, learned) : source,
     ...(learned && { learned }),
     weights: startingWeights(graph, initial, seededWeights({ job, graph })),
   };

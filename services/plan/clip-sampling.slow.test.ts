@@ -112,17 +112,6 @@ test('measuring durations skips one refused video, and fails if all are refused'
   await assert.rejects(refusing(/mp4/), { code: 'SourceNotFound' });
 });
 
-test('a resumed run samples video frames with the same settings as when the run started', async () => {
-  const { job } = await prepare('file:ranges.csv');
-  const resumed = await prepare('file:whole.csv', { overrides: { preprocessing: job.model.preprocessing } });
-  assert.deepEqual(samplingIn(resumed), ['dense', 1, 8]);
-  for (const defaults of [undefined, 3]) {
-    const started = await prepare('file:whole.csv', { spec: { defaults } });
-    const overrides = { preprocessing: started.job.model.preprocessing };
-    assert.equal((await prepare('file:whole.csv', { spec: { defaults }, overrides })).jobDigest, started.jobDigest);
-  }
-});
-
 test('a job pinned to version 3 of the defaults samples only the middle of each video, and gets a warning', async () => {
   const spec = { defaults: 3 };
   const centered = await prepare('file:whole.csv', { spec });

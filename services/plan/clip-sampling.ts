@@ -22,8 +22,6 @@ import { pMapIterable } from 'p-map';
 export interface SamplingOptions extends Pick<RuleContext, 'trace'> {
   /** Returns the result of typicalSeconds(). Absent if there is no dataset. */
   readonly seconds?: (() => Promise<number | undefined>) | undefined;
-  /** The preprocessing that a resumed run started with. */
-  readonly startedWith?: object | undefined;
 }
 
 /** Fills in `sampling` and `segments` for a task on clips. */
@@ -37,9 +35,10 @@ export async function withSampling(
   const facts = { stated: source.preprocessing, frames: clipSizeOf(source.graph)?.frames };
   // The runs of a recurring job are compared with each other, so its sampling must not change as the dataset grows.
   const isMeasured = needsDurations(input, facts) && spec.repeat === undefined && takesSegments(source);
-  const fitted: StatedSampling =
-    options.startedWith ??
-    defaultSampling(input, { ...facts, seconds: isMeasured ? await options.seconds?.() : undefined });
+  const fitted: StatedSampling = defaultSampling(input, {
+    ...facts,
+    seconds: isMeasured ? await options.seconds?.() : undefined,
+  });
   return applyRules(samplingRules, spec, { spec, fitted, trace: options.trace });
 }
 
@@ -77,9 +76,9 @@ export async function typicalSeconds({ manifest, root, remote }: IndexedDataset)
   return durations.sort((a, b) => a - b)[Math.floor(0.75 * durations.length)];
 }
 
-/** The typical duration of a new job's clips. A resumed run reads no videos for it. */
+/** The typical duration of a job's clips. */
 export async function measuredSeconds({ task }: ResolvedJob, options: SamplingOptions): Promise<number | undefined> {
-  return modalityOf(task) === clipModality && !options.startedWith ? options.seconds?.() : undefined;
+  return modalityOf(task) === clipModality ? options.seconds?.() : undefined;
 }
 
 /** Warns if the job's settings see only a small part of its videos. */

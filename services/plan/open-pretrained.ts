@@ -1,6 +1,6 @@
 // Loads a job's pretrained model and adapts its input to the job's samples.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { isDeepStrictEqual } from 'node:util';
 import { nominalSize } from '@thaw/common/data/size-factor.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -43,6 +43,8 @@ export interface PretrainedOptions extends Omit<OpenOptions, 'commit'>, Pick<Rul
   readonly sampling?: SamplingOptions;
   /** Absent if there is no dataset. */
   readonly countTrainSamples?: () => Promise<number>;
+  /** The choices of an earlier run, which take the place of the rules for the input. */
+  readonly pinned?: { readonly settings: object; readonly poolsMean: boolean; readonly arePairs?: boolean } | undefined;
   /** The model commit that a resumed run started with. */
   readonly begunWith?: { readonly source: string; readonly commit: string } | undefined;
 }
@@ -53,9 +55,10 @@ export async function openPretrained(
   options: PretrainedOptions,
 ): Promise<Pretrained> {
   const usual = await openSource(parsed, given, options);
-  const spec = hasClips(given) ? await withFrames(given, usual, options) : given;
+  const { pinned } = options;
+  const spec = pinned ? withPinnedSize(given, usual, pinned.settings) : await withFrames(given, usual, options);
   // A transformer's graph is built for one input size.
-  const isResized = spec.model.input?.size !== given.model.input?.size;
+  const isResized = !isDeepStrictEqual(...([spec, given].map(wantedShapeOf) as [unknown, unknown]));
   const loaded = isResized ? await openSource(parsed, spec, options) : usual;
   const modality = modalityOf(spec.task);
   const { grid } = objectiveOf(spec.task);
@@ -63,12 +66,16 @@ export async function openPretrained(
   const opened = isDetector ? { ...loaded, usualHead: [] } : { ...loaded, detectorClasses: undefined };
   const isGrid = grid && !modality.windows && !isDetector;
   const taskModel = isGrid ? await withJobLocation(parsed, () => withGrid(opened, grid), locateModelField) : opened;
-  const samples = modality.resolve(sampleSettingsOf(await withSampling(spec, taskModel, options.sampling)), {
-    source: spec.model.source,
-    graph: taskModel.graph,
-    name: taskModel.modelName,
-    stated: taskModel.preprocessing,
-  });
+  const resolved = modality.resolve(
+    sampleSettingsOf(pinned ? spec : await withSampling(spec, taskModel, options.sampling)),
+    {
+      source: spec.model.source,
+      graph: taskModel.graph,
+      name: taskModel.modelName,
+      stated: taskModel.preprocessing,
+    },
+  );
+  const samples = pinned ? { ...resolved, settings: pinned.settings } : resolved;
   const shortened = withFewerBlocks(spec, taskModel);
   const requestedCut = shortened?.defaultCut ?? spec.model.cut ?? taskModel.defaultCut;
   const sampleShape = modality.inputShape(samples.settings);
@@ -87,11 +94,28 @@ export async function openPretrained(
   return { source, cut, trunk: backbone, samples, isShortened: shortened !== null };
 }
 
+function wantedShapeOf({ task, model }: JobSpec): readonly number[] | undefined {
+  return modalityOf(task).wantedShape(model.input ?? {});
+}
+
+/** Sets the frame size that a rule chose for an earlier run, if the model does not have it anyway. */
+function withPinnedSize(spec: JobSpec, { graph }: ModelSource, settings: object): JobSpec {
+  const { height, width } = settings as Partial<Record<'height' | 'width', number>>;
+  if (
+    height === undefined ||
+    wantedShapeOf(spec) ||
+    isDeepStrictEqual(inputShapeOf(graph).slice(-3, -1), [height, width])
+  )
+    return spec;
+  return { ...spec, model: { ...spec.model, input: { ...spec.model.input, height, width } } };
+}
+
 async function withFrames(
   spec: JobSpec,
   { preprocessing = {}, largeDatasetSize, keepsCrop }: ModelSource,
   { countTrainSamples, trace }: PretrainedOptions,
 ): Promise<JobSpec> {
+  if (!hasClips(spec)) return spec;
   const trainClips = nominalSize((largeDatasetSize && (await countTrainSamples?.())) || 0);
   return applyRules(frameRules, spec, {
     spec,
@@ -118,18 +142,17 @@ function keepsDetector({ task, model, train }: JobSpec, source: Pick<ModelSource
 function openSource(
   parsed: ParsedJob,
   spec: JobSpec,
-  { begunWith, dataRules, arePairs, ...options }: PretrainedOptions,
+  { begunWith, pinned, arePairs, ...options }: PretrainedOptions,
 ): Promise<ModelSource> {
   const { grid, labels } = objectiveOf(spec.task);
   const { source: name, input = {}, weights } = spec.model;
   const openOptions = {
     ...options,
     commit: begunWith?.source === name ? begunWith.commit : undefined,
-    arePairs: arePairs || (labelRules(labels).textLayout === 'question' && !isReadBy(3, dataRules)),
-    poolsMean: !grid && (spec.model.cut?.endsWith('mean_tokens') ?? allowsLinearProbe(spec)),
-    dataRules,
+    arePairs: pinned?.arePairs ?? (arePairs || labelRules(labels).textLayout === 'question'),
+    poolsMean: pinned?.poolsMean ?? (!grid && (spec.model.cut?.endsWith('mean_tokens') ?? allowsLinearProbe(spec))),
     isChat: labelRules(labels).textLayout === 'conversation',
-    inputShape: modalityOf(spec.task).wantedShape(input),
+    inputShape: wantedShapeOf(spec),
     frames: (input as { readonly frames?: number }).frames,
     weights,
     seed: spec.train.seed,

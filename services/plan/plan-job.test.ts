@@ -75,8 +75,10 @@ test("the training plan includes a stage's optimizerState, onEnter and onWorse o
   assert.deepEqual([plan.dataDigest, plan.calibrate], [manifest.digest, undefined]);
 
   const planWith = (changes: object) =>
-    planJob({ ...prepared, model: { graph, source: prepared }, warnings: [], ...changes } as never);
-  const digests = ['a', 'b'].map((stampsDigest) => planWith({ manifest: { ...manifest, stampsDigest } }).dataDigest);
+    planJob({ ...prepared, model: { graph, source: prepared }, data: prepared, ...changes } as never, []);
+  const digests = ['a', 'b'].map(
+    (stampsDigest) => planWith({ data: { ...prepared, manifest: { ...manifest, stampsDigest } } }).dataDigest,
+  );
   assert.equal(new Set([plan.dataDigest, ...digests]).size, 3, 'files identified by their stamps may have changed');
   assert.equal(planWith({ job: { ...job, task: 'imageTagging' } }).calibrate, 'thresholds');
   await assert.rejects(prepare(folder, { output: { formats: ['gguf'] } }), {

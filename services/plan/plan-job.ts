@@ -1,8 +1,7 @@
 // Builds the JobPlan, the description of a prepared job that the coordinator's core works from.
 
 import { classCounts, classSizes } from '@thaw/common/data/class-counts.ts';
-import type { DataReading } from '@thaw/common/data/data-reading.ts';
-import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
+import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { evaluationPartCount } from '@thaw/common/data/evaluation-parts.ts';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { searchSamples } from '@thaw/common/data/search-samples.ts';
@@ -10,6 +9,7 @@ import { nominalSize } from '@thaw/common/data/size-factor.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { boundedText } from '@thaw/common/errors/thaw-error.ts';
 import { chunkCount } from '@thaw/common/features/chunk-count.ts';
+import { release } from '@thaw/common/system/version.ts';
 import { windowCounts } from '@thaw/datasets/chunking/chunk-videos.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { modelOutput } from '@thaw/graph/model-output.ts';
@@ -18,30 +18,16 @@ import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { jobSettingsDigest } from '@thaw/job/settings-digests.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
-import type { TrainableModel } from './build-model.ts';
-import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import type { PreviousTask } from './previous-task.ts';
+import type { RunParts } from './plan-run.ts';
+import type { PreparedJob } from './prepared-job.ts';
 import { estimateTimes } from './time-estimates.ts';
-
-interface Planned {
-  readonly job: ResolvedJob;
-  readonly digest: Digest;
-  readonly model: TrainableModel;
-  readonly stages: readonly PreparedStage[];
-  readonly manifest: DataManifest;
-  /** IDs of listed samples whose files are missing. */
-  readonly missing: readonly string[];
-  readonly reading: DataReading;
-  readonly previousTask: PreviousTask | null;
-  readonly prompts: JobPlan['prompts'] | undefined;
-  readonly warnings: readonly string[];
-}
 
 /** A job of this size does not wait for all its replicas, some of which may wait a long time for a node. */
 const earlyStartSamplesMin = { videos: 1000, others: 20_000 };
 
-export function planJob(planned: Planned): PreparedJob['plan'] {
-  const { job, digest, model, stages, manifest, missing, previousTask, prompts, warnings } = planned;
+export function planJob(parts: RunParts, warnings: readonly string[]): PreparedJob['plan'] {
+  const { job, jobDigest, model, stages, previousTask, prompts } = parts;
+  const { manifest, missing, reading } = parts.data;
   const { graph, source } = model;
   const { maxBadSamples, badSampleFloor } = job.data;
   const modality = modalityOf(job.task);
@@ -52,7 +38,8 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
   const { outputs, scale } = modelOutput(graph);
   return {
     name: job.name,
-    jobDigest: digest,
+    release,
+    jobDigest,
     facts: jobSettingsDigest(job, modality.rules),
     dataDigest: manifest.stampsDigest ? digestOfJson([manifest.digest, manifest.stampsDigest]) : manifest.digest,
     shards: job.data.shards,
@@ -66,18 +53,18 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
     ...(job.trainers.autoscaleMax !== undefined && { autoscaleMax: job.trainers.autoscaleMax }),
     ...(nominalSize(rows) >= earlyStartSamplesMin[modality.opensFiles ? 'videos' : 'others'] && { startsEarly: true }),
     chunks: chunkCount(rows, blockSizeOf(graph)),
-    ...headSearchPlan(planned),
+    ...headSearchPlan(parts),
     stages: stages.map(({ plan }) => plan),
     ...counts,
     ...estimateTimes({ job, graph, weights: source.weights, stages, ...counts }),
     ...(manifest.classes.length > 0 && { classSizes: classSizes(classCounts(manifest)) }),
-    parts: partCounts(samples, { blockSize: blockSizeOf(graph), previousTask }, job),
+    parts: partCounts(samples, blockSizeOf(graph), job),
     ...(previousTask && { retention: previousTask.plan }),
     ...(prompts && { prompts }),
     maxBadSamples,
     ...(badSampleFloor !== undefined && { badSampleFloor }),
     ...(missing.length > 0 && { missingSamples: missing.length }),
-    reading: planned.reading,
+    reading,
     weights: job.output.weights,
     snapshotSeconds: job.snapshot.everySeconds,
     transferPartBytes,
@@ -87,7 +74,7 @@ export function planJob(planned: Planned): PreparedJob['plan'] {
   };
 }
 
-function headSearchPlan({ job, manifest, model }: Planned): Pick<JobPlan, 'headSearch'> {
+function headSearchPlan({ job, data: { manifest }, model }: RunParts): Pick<JobPlan, 'headSearch'> {
   if (!job.model.search) return {};
   const samples = searchSamples(manifest).length;
   return { headSearch: { ...job.model.search, samples, chunks: chunkCount(samples, blockSizeOf(model.graph)) } };
@@ -98,14 +85,14 @@ export const transferPartBytes = 4 * 1024 * 1024;
 
 /** Counts the parts, the units of work for trainers, into which each split's evaluation is divided. */
 function partCounts(
-  { validation, test }: JobPlan['samples'],
-  { blockSize, previousTask }: { readonly blockSize: number; readonly previousTask: PreviousTask | null },
+  { validation, test, retention }: JobPlan['samples'],
+  blockSize: number,
   job: ResolvedJob,
 ): JobPlan['parts'] {
   return {
     validation: evaluationPartCount(validation, blockSize, job),
     test: evaluationPartCount(test, blockSize, job),
-    ...(previousTask && { retention: evaluationPartCount(previousTask.columns.ids.length, blockSize) }),
+    ...(retention !== undefined && { retention: evaluationPartCount(retention, blockSize) }),
   };
 }
 

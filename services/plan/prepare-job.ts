@@ -2,8 +2,6 @@
 // stage sizes. It starts no processes and writes no outputs, so `thaw plan` and `thaw validate` use it too. All user
 // errors are detected here and reported with their location in the file.
 
-import path from 'node:path';
-import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { trainersHaveTensorflow } from '@thaw/common/environment/tensorflow-library.ts';
@@ -16,21 +14,19 @@ import { eosTokenFor } from '@thaw/datasets/eos-token.ts';
 import { type IndexedDataset, indexDataset } from '@thaw/datasets/index-dataset.ts';
 import type { IndexOptions } from '@thaw/datasets/locate-source.ts';
 import { inspectUnlessPassed, sampleWarnings } from '@thaw/datasets/sample-warnings.ts';
-import { listPage } from '@thaw/fetching/list-objects.ts';
-import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { defaultAdaptedLayers } from '@thaw/graph/adapters/adapted-layers.ts';
 import { withAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { microBatchMaxOf } from '@thaw/graph/block-size.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { outputShapeOf } from '@thaw/graph/grid.ts';
 import { rankableBlocks } from '@thaw/graph/stages/ranked.ts';
-import { latestDefaults } from '@thaw/job/defaults-version.ts';
+import { inheritedModel, withArchitecture } from '@thaw/job/inherited-model.ts';
 import { jobDigest } from '@thaw/job/job-digest.ts';
 import type { JobFacts } from '@thaw/job/job-facts.ts';
 import { trainSizeOf } from '@thaw/job/job-facts.ts';
-import { lossMaskStats } from '@thaw/job/loss-mask-stats.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/job/parse.ts';
 import { type Overrides, resolveJob } from '@thaw/job/resolve.ts';
-import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { ResolvedJob, ResolvedModel } from '@thaw/job/resolved-job.ts';
 import { denseRules } from '@thaw/job/rules/dense-rules.ts';
 import { gridRules } from '@thaw/job/rules/input-rules.ts';
 import { optionsOf } from '@thaw/job/rules/option-rules.ts';
@@ -38,9 +34,7 @@ import { recipeRules } from '@thaw/job/rules/recipe-rules.ts';
 import type { RuleEffect } from '@thaw/job/rules/rule.ts';
 import { applyRules } from '@thaw/job/rules/rule.ts';
 import type { Recipe } from '@thaw/job/rules/video-recipe.ts';
-import { baseShards } from '@thaw/job/schema/data.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
-import { withAdapterWeights } from '@thaw/models/adapted-model.ts';
 import { defaultFormats } from '@thaw/models/require-formats.ts';
 import { pretrainedOutputs } from '@thaw/models/sources/pretrained-head.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
@@ -48,15 +42,13 @@ import { buildTrainableModel, type TrainableModel } from './build-model.ts';
 import { measuredSeconds, type SamplingOptions, samplingWarnings, typicalSeconds } from './clip-sampling.ts';
 import { centerCropOf, cropWarnings } from './crop-warnings.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
-import { jobWarnings } from './job-warnings.ts';
-import { isTransformer, learningRateWarnings, localRateWarnings } from './learning-rate-warnings.ts';
+import { isTransformer } from './learning-rate-warnings.ts';
 import { openPretrained, type Pretrained } from './open-pretrained.ts';
-import { planJob, sampleCounts } from './plan-job.ts';
+import { sampleCounts } from './plan-job.ts';
+import { planRun } from './plan-run.ts';
 import { prepareStages } from './prepare-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
-import { preprocessingWarnings } from './preprocessing-pods.ts';
 import { openPreviousTask, type PreviousTask, withPreviousTask } from './previous-task.ts';
-import { precisionWarnings, scheduleWarnings } from './schedule-warnings.ts';
 import { type StoredDataset, storedChunks } from './stored-dataset.ts';
 
 export interface PrepareOptions {
@@ -77,15 +69,14 @@ export interface PrepareOptions {
   readonly hub?: HubEnvironment | undefined;
   /** The model of a resumed run: the same source is opened at the same commit. */
   readonly begunWith?: { readonly source: string; readonly commit: string } | undefined;
-  /** The defaults version of a resumed run; used if the job file does not set it. */
-  readonly defaults?: number;
-  /** The dataset of a resumed run; used instead of the job's source. */
+  /** The architecture of a recurring job's served model, which replaces the one that the rules would choose. */
+  readonly architecture?: ResolvedModel | undefined;
+  /** Used instead of the job's source. */
   readonly stored?: StoredDataset | undefined;
   /** The job's dataset, if the caller has indexed it already. */
   readonly indexed?: IndexedDataset | undefined;
   readonly fetching?: IndexOptions['fetching'];
   readonly onListed?: IndexOptions['onListed'];
-  readonly dataRules?: IndexOptions['dataRules'];
   /** Progress callback for tokenizing or windowing the samples, if that takes long. */
   readonly cutting?: ChunkingCallback;
   readonly overrides?: Overrides;
@@ -96,15 +87,14 @@ export interface PrepareOptions {
 /** Prepares the job. Throws a ThawError that names the field, its value and the expected value. */
 export async function prepareJob(options: PrepareOptions): Promise<PreparedJob> {
   const file = parseJobFile(options.jobText, options.fileName, options.set);
-  const spec = { ...file.job.spec, defaults: file.job.spec.defaults ?? options.defaults };
-  const parsed = { ...file, job: { ...file.job, spec } };
+  const parsed = options.architecture ? withArchitecture(file, options.architecture) : file;
   return withJobLocation(parsed, () => prepareParsed(parsed, options));
 }
 
 async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promise<PreparedJob> {
-  const { baseDir, cacheDirectory, keepsDigests, dataRules, s3, fetching, onListed, overrides = {} } = options;
+  const { baseDir, cacheDirectory, keepsDigests, s3, fetching, onListed, overrides = {}, architecture } = options;
   const { hub, begunWith, stored, cutting, hasTensorflow = trainersHaveTensorflow() } = options;
-  const sourceOptions = { baseDirectory: baseDir, cacheDirectory, keepsDigests, dataRules, fetching, onListed, s3 };
+  const sourceOptions = { baseDirectory: baseDir, cacheDirectory, keepsDigests, fetching, onListed, s3 };
   const index = async (endMark?: string) =>
     options.indexed ??
     withJobLocation(
@@ -125,39 +115,38 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   // The number and durations of the videos determine a video model's input, after the model is known to exist.
   let [dataset, seconds]: [IndexedDataset | undefined, Promise<number | undefined>?] = [earlyDataset ?? stored?.data];
   const videos = async (): Promise<IndexedDataset> => (dataset ??= await index());
-  const measure = async () => typicalSeconds(await videos());
+  const measure = async () => (stored ? stored.clipSeconds : typicalSeconds(await videos()));
   const countTrainSamples = async () => sampleCounts((await videos()).manifest).train;
-  const sampling: SamplingOptions = {
-    trace,
-    startedWith: overrides.preprocessing,
-    seconds: () => (seconds ??= measure()),
+  const sampling: SamplingOptions = { trace, seconds: () => (seconds ??= measure()) };
+  const pinned = architecture && {
+    settings: architecture.preprocessing,
+    poolsMean: architecture.cut.endsWith('mean_tokens'),
   };
   const pretrained = await openPretrained(
     { parsed, spec },
-    { ...sourceOptions, hub, begunWith, trace, sampling, countTrainSamples, arePairs: earlyDataset?.arePairs },
+    { ...sourceOptions, hub, begunWith, trace, sampling, countTrainSamples, pinned, arePairs: earlyDataset?.arePairs },
   );
   dataset ??= await index(await eosTokenFor(spec.task, pretrained.source.tokenizer));
   const data = dataset;
   requireOneSplit(spec, data);
   const { source, samples } = pretrained;
-  const chunking = { modality: modalityOf(spec.task), spec, source, cacheDirectory, dataRules, cutting };
+  const chunking = { modality: modalityOf(spec.task), spec, source, cacheDirectory, cutting };
   const cut = stored
     ? storedChunks(stored, samples)
     : await withJobLocation(parsed, () => chunkSamples({ data, samples }, chunking), locateDataField);
   const completed = withRecipe(parsed, pretrained, { ...factsOf(spec, pretrained, cut), hasTensorflow, trace });
-  const job = resolveJob(completed.parsed, completed.facts, overrides);
+  const resolved = resolveJob(completed.parsed, completed.facts, overrides);
+  const job = architecture ? { ...resolved, model: inheritedModel(resolved.model, architecture) } : resolved;
   const model = await buildTrainableModel(
     { parsed, job, pretrained },
     { classes: cut.data.manifest.classes, baseDirectory: baseDir },
   );
-  const original = model.learned ? withAdapterWeights(source, model.learned) : source;
   const previousTask = await withJobLocation(
     parsed,
-    () => openPreviousTask(job, original, sourceOptions),
+    () => openPreviousTask(job, model.original, sourceOptions),
     locateRetentionField,
   );
-  const prepared = await assemble(parsed, { job, model, cut, previousTask, sampling, trace }, options);
-  return { ...prepared, ...(await withJobLocation(parsed, () => sharedCacheLocation(job, options))) };
+  return assemble(parsed, { job, model, cut, previousTask, sampling, trace }, options);
 }
 
 /** Completes the job file with the recipe of its task. */
@@ -229,9 +218,9 @@ async function assemble(
   { job: resolved, model, cut, previousTask, sampling, trace }: Parts,
   options: PrepareOptions,
 ): Promise<PreparedJob> {
-  const { graph, source, learned } = model;
+  const { graph, source } = model;
   const data = previousTask && !options.stored ? withPreviousTask(cut.data, previousTask) : cut.data;
-  const { manifest, root, remote, missing, reading, labelForm } = data;
+  const { manifest } = data;
   const { job, stages } = await prepareStages(parsed, {
     job: resolved,
     graph,
@@ -239,74 +228,35 @@ async function assemble(
     weights: model.weights,
     trace,
   });
-  const digest = jobDigest(job, { model: source.digest, data: manifest.digest });
-  const { defaults = latestDefaults, preprocessing } = parsed.job.spec;
-  const warnings = [
-    ...(source.warnings ?? []),
+  const dataWarnings = [
     ...cut.samples.warnings,
     ...data.warnings,
-    ...(await inspectSamples(job, data, options)),
+    ...(options.stored ? [] : await inspectSamples(job, data, options)),
     ...(await samplingWarnings(job, source, sampling)),
-    ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train, classes: manifest.classes }),
-    ...scheduleWarnings(parsed, model, stages),
-    ...precisionWarnings(parsed, stages),
-    ...learningRateWarnings(parsed.job.spec, graph, stages),
-    ...localRateWarnings(parsed.job.spec, job),
-    ...preprocessingWarnings({ job, defaults, preprocessing }),
-    ...stages.flatMap((stage) => stage.warnings),
   ];
-  const { pretrained, tokenizer, transformersConfig, torchModules } = source;
-  return {
+  const parts = {
+    ...cut,
     job,
-    jobDigest: digest,
-    defaults,
-    ...(preprocessing && { preprocessing }),
-    trace,
-    modelDigest: source.digest,
-    ...(parsed.job.spec.train.schedule?.stages === undefined && { hasPreset: true }),
-    ...(job.data.shards !== baseShards(parsed.job.spec.data) && { hasScaledBatch: true }),
-    origin: source.origin,
-    ...(pretrained && { pretrained }),
-    graph,
-    ...(previousTask && {
-      previousGraph: graph.adapters ? withAdapters(previousTask.graph, graph.adapters) : previousTask.graph,
-    }),
-    weights: new Map([...model.weights, ...(previousTask?.weights ?? [])]),
-    manifest,
-    dataRoot: root,
-    missing,
-    ...lossPositionsIn(job, manifest),
-    ...(cut.questions && { questions: cut.questions }),
-    labelForm,
-    clipSeconds: options.stored?.clipSeconds ?? (await measuredSeconds(job, sampling)),
-    ...(remote && { remote }),
+    jobDigest: jobDigest(job, { model: source.digest, data: manifest.digest }),
     stages,
-    plan: planJob({
-      job,
-      digest,
-      model,
-      stages,
-      manifest,
-      missing,
-      reading,
-      previousTask,
-      prompts: cut.prompts,
-      warnings,
-    }),
-    ...(tokenizer && { tokenizer }),
-    ...(transformersConfig && { transformersConfig }),
-    ...(torchModules && !source.isInflated && { torchModules }),
-    ...(learned && { replaced: new Set(learned.weights.keys()) }),
+    model,
+    previousTask: previousTask && { ...previousTask, graph: withAdaptersOf(graph, previousTask.graph) },
+    data,
+    clipSeconds: await measuredSeconds(job, sampling),
+    dataWarnings,
   };
+  return { ...(await planRun(parsed, parts, options)), trace };
+}
+
+function withAdaptersOf({ adapters }: Graph, graph: Graph): Graph {
+  return adapters ? withAdapters(graph, adapters) : graph;
 }
 
 function inspectSamples(
   job: ResolvedJob,
   { manifest, root, remote }: IndexedDataset,
-  { cacheDirectory, keepsDigests, stored }: PrepareOptions,
+  { cacheDirectory, keepsDigests }: PrepareOptions,
 ): Promise<string[]> {
-  // A run's samples were inspected when it started. A new coordinator must take over without reading the bucket.
-  if (stored && remote) return Promise.resolve([]);
   const { preprocessing } = job.model;
   const modality = modalityOf(job.task);
   const crop = centerCropOf(job);
@@ -323,27 +273,4 @@ function inspectSamples(
     settings: { task: job.task, preprocessing, crop },
   };
   return inspectUnlessPassed(inspectionKey, () => sampleWarnings(inspector, { sets: manifest.sets, root, remote }));
-}
-
-function lossPositionsIn({ task }: ResolvedJob, manifest: DataManifest): Pick<PreparedJob, 'lossPositionsMax'> {
-  const learned = lossMaskStats(task, manifest);
-  return learned ? { lossPositionsMax: learned.lossPositionsMax } : {};
-}
-
-const field = 'spec.trainers.cache.shared';
-
-/**
- * Resolves the shared feature cache: a folder, or a bucket prefix, which is listed once to check that it is accessible.
- * Throws JobInvalid, SourceNotFound or SettingInvalid.
- */
-export async function sharedCacheLocation(
-  { trainers }: ResolvedJob,
-  { baseDir, s3 = {} }: { readonly baseDir: string; readonly s3?: S3Environment | undefined },
-): Promise<Pick<PreparedJob, 'sharedFolder' | 'sharedBucket'>> {
-  const { shared } = trainers.cache ?? {};
-  if (shared === undefined) return {};
-  if (!shared.startsWith('s3:')) return { sharedFolder: path.resolve(baseDir, shared.slice('file:'.length)) };
-  const sharedBucket = bucketRoot(shared, field, s3);
-  await listPage(sharedBucket, '', { field, isFlat: true });
-  return { sharedFolder: sharedBucket.shown, sharedBucket };
 }

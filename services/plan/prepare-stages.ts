@@ -54,7 +54,11 @@ export async function prepareStages(
   return { job: parsed.job.spec.trainers.compile ? compiled(job) : job, stages };
 }
 
-async function prepareInOrder(parsed: ParsedJob, { job, graph, manifest }: StageInputs): Promise<PreparedStage[]> {
+/** Prepares the stages as they are. */
+export async function prepareInOrder(
+  parsed: ParsedJob,
+  { job, graph, manifest }: Pick<StageInputs, 'job' | 'graph' | 'manifest'>,
+): Promise<PreparedStage[]> {
   const stages: PreparedStage[] = [];
   for (const index of job.stages.keys()) {
     stages.push(

@@ -21,8 +21,6 @@ import type { HeldOutQuestion } from '@thaw/tasks/modalities/texts/held-out-ques
 
 export interface PreparedJob {
   readonly job: ResolvedJob;
-  /** Version of the defaults that the job was resolved with. */
-  readonly defaults: number;
   /** The rules that have changed the job, in order. */
   readonly trace?: readonly RuleEffect[];
   readonly jobDigest: Digest;
@@ -64,6 +62,8 @@ export interface PreparedJob {
   readonly labelForm?: string | undefined;
   /** Video clips only: the upper quartile of the durations of up to 16 training clips, in seconds. */
   readonly clipSeconds?: number | undefined;
+  /** The plan's warnings that describe the samples. */
+  readonly dataWarnings: readonly string[];
   /** IDs of listed samples whose files are missing. */
   readonly missing: readonly string[];
   /** Folder where trainers share features; absent if the job names none. */

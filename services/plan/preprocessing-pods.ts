@@ -27,8 +27,8 @@ const memoryBytes = { process: 600e6, perCore: 300e6, perSample: 1200 };
 const temporaryBytes = 100e6;
 
 /** Whether trainers read the training and validation videos only through their compact copies. */
-export function canPreprocess({ job, defaults }: Pick<PreparedJob, 'job' | 'defaults'>): boolean {
-  return defaults >= 7 && extractsFromCopies(job);
+export function canPreprocess({ job }: Pick<PreparedJob, 'job'>): boolean {
+  return extractsFromCopies(job);
 }
 
 /** 0 if the trainers make the copies. `trainers` is the number that the job starts with. */
@@ -73,9 +73,9 @@ function advisedPods(prepared: PreparedJob, trainers: number): number {
   return Math.min(podsMax, Math.ceil(Math.min(cores, seconds / workSecondsMin.core) / podCores));
 }
 
-export function preprocessingWarnings(prepared: Pick<PreparedJob, 'job' | 'defaults' | 'preprocessing'>): string[] {
+export function preprocessingWarnings(prepared: Pick<PreparedJob, 'job' | 'preprocessing'>): string[] {
   if (!prepared.preprocessing?.replicas || canPreprocess(prepared)) return [];
   return [
-    'spec.preprocessing.replicas has no effect: only a video job that trains on compact copies, with defaults 7 or later, has preprocessing pods',
+    'spec.preprocessing.replicas has no effect: only a video job that trains on compact copies has preprocessing pods',
   ];
 }

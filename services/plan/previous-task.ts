@@ -18,17 +18,20 @@ import { type ListedSample, timeRangesOf } from '@thaw/datasets/sample-list.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { previousTaskClasses, previousTaskGraph } from '@thaw/graph/previous-task.ts';
 import type { RetentionPlan } from '@thaw/job/job-plan.ts';
-import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import type { ResolvedJob, ResolvedRetention } from '@thaw/job/resolved-job.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 
-export interface PreviousTask {
+export interface PreviousClassifier {
   readonly graph: Graph;
   /** All weights of the model, including the backbone's. */
   readonly weights: Weights;
+  readonly plan: RetentionPlan;
+}
+
+export interface PreviousTask extends PreviousClassifier {
   /** The samples of the previous task, with absolute paths. */
   readonly columns: SampleColumns;
-  readonly plan: RetentionPlan;
   /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
 }
@@ -49,7 +52,7 @@ export async function openPreviousTask(
   }
   const modality = modalityOf(task);
   const graph = previousTaskGraph(source.graph, modality.inputShape(model.preprocessing));
-  const weights = weightsOf(graph, source.weights);
+  const classifier = previousClassifier(graph, source, retention);
   const names = classNames(source, previousTaskClasses(graph));
   const location = await locate(retention.source, field, options);
   const { samples, warnings } = await listSamplesAt(location, field, { encoding: data.encoding, of: modality });
@@ -61,8 +64,16 @@ export async function openPreviousTask(
     { ...options, source: location, now: systemClock.wall() },
   );
   const columns = columnsOf(listed, files, names);
-  const { source: _, ...rule } = retention;
-  return { graph, weights, columns, warnings, plan: { classes: names.length, ...rule } };
+  return { ...classifier, columns, warnings };
+}
+
+/** `graph` is the source model with its classifier, and without adapters. */
+export function previousClassifier(
+  graph: Graph,
+  source: ModelSource,
+  { source: _, ...rule }: ResolvedRetention,
+): PreviousClassifier {
+  return { graph, weights: weightsOf(graph, source.weights), plan: { classes: previousTaskClasses(graph), ...rule } };
 }
 
 /** Adds the previous task's samples as an extra split, and updates the digest. */

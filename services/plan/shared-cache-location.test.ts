@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import path from 'node:path';
 import { test } from 'node:test';
 import { listeningPort } from '../../test/support/loopback-proxy.ts';
-import { sharedCacheLocation } from './prepare-job.ts';
+import { sharedCacheLocation } from './plan-run.ts';
 
 test('the shared cache folder is relative to the job file', async () => {
   const place = (shared?: string) =>

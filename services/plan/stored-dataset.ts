@@ -1,4 +1,4 @@
-// A dataset as a run read it at its start. prepareJob() uses it instead of listing and chunking the dataset again.
+// A dataset that has been read and chunked already. prepareJob() uses it instead of the job's source.
 
 import type { ChunkedData } from '@thaw/datasets/chunking/chunk-samples.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';

@@ -117,14 +117,12 @@ it('the first stage of a large job has the settings of the head-only job, and re
   assert.ok(both.graph.layers.some(({ kind }) => kind === 'AttentivePooling'));
 });
 
-it('a resumed job keeps the smaller micro-batch of its LoRA stage', async () => {
-  const { job, jobDigest } = await prepare(1000, ['model.input.size=24']);
+it('the LoRA stage has a smaller micro-batch than the head stage', async () => {
+  const { job } = await prepare(1000, ['model.input.size=24']);
   assert.deepEqual(
     job.stages.map(({ microBatch }) => microBatch),
     [12, 2],
   );
-  const overrides = { microBatch: job.train.microBatch, views: job.data.views, preprocessing: job.model.preprocessing };
-  assert.equal((await prepare(1000, ['model.input.size=24'], { overrides })).jobDigest, jobDigest);
 });
 
 it('model.cut between two blocks works with model.features', async () => {

@@ -14,12 +14,21 @@ export function readOptional(file: string, doing: string): Promise<string | null
   });
 }
 
-/** Reads a JSON file that has a `version`; null if it does not exist. Throws StorageFailed or VersionUnknown. */
-export async function readRecord<T>(file: string, version: number, doing: string): Promise<T | null> {
+/**
+ * Reads a JSON file that has a `version`; null if it does not exist. `migrate` converts one of a lower version. Throws
+ * StorageFailed or VersionUnknown.
+ */
+export async function readRecord<T>(
+  file: string,
+  version: number,
+  doing: string,
+  migrate?: (stored: object) => Promise<object>,
+): Promise<T | null> {
   const text = await readOptional(file, doing);
   if (text === null) return null;
   const record = JSON.parse(text) as T & { readonly version: number };
   if (record.version === version) return record;
+  if (migrate && record.version < version) return { ...(await migrate(record)), version } as T;
   throw new ThawError('VersionUnknown', `${file} has version ${record.version}; this Thaw supports version ${version}`);
 }
 

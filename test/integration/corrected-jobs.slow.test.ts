@@ -2,11 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { requireSameJob, type SavedJob } from '@thaw/coordinator/output/saved-job.ts';
-import { pinnedOptions } from '@thaw/coordinator/prepare-again.ts';
+import { weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
+import type { SavedJob } from '@thaw/coordinator/output/saved-job.ts';
+import { prepareStored } from '@thaw/coordinator/resume/prepare-stored.ts';
 import { changesBetween, lowerRateSettings } from '@thaw/job/corrections.ts';
 import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
+import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { Workload } from '../gpu/workloads.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
@@ -35,11 +37,18 @@ for (const [workload, samples, ...set] of [
       let text = { jobText: '', fileName: '', baseDir: '' };
       const run = await prepare(given, (options) => {
         text = options;
-        return stopped ? pinnedOptions(options, stopped.saved, { endedStages: 0 }) : options;
+        if (!stopped) return prepareJob(options);
+        return prepareStored(
+          { ...options, out: options.baseDir },
+          { previousGraph: null, ...stopped },
+          { endedStages: 0 },
+        );
       });
-      if (stopped) requireSameJob(stopped.saved, run);
       const { job: resolved, jobDigest, modelDigest, manifest } = run;
-      return { ...run, saved: { ...text, version: 1, resolved, jobDigest, modelDigest, dataDigest: manifest.digest } };
+      return {
+        ...run,
+        saved: { ...text, version: 2, release: '', resolved, jobDigest, modelDigest, dataDigest: manifest.digest },
+      };
     }
 
     async function correct(stopped: Run, setting: string, field: string): Promise<Run> {
@@ -51,6 +60,8 @@ for (const [workload, samples, ...set] of [
     }
 
     const original = await start(set);
+    const resumed = await start([], original);
+    assert.deepEqual([resumed.plan, weightsDigest(resumed.weights)], [original.plan, weightsDigest(original.weights)]);
     await correct(original, 'epochs=100000', 'epochs');
     const shorter = await correct(original, 'epochs=1', 'epochs');
     // The head stage before a video job's LoRA stage keeps its epochs and its learning rate.

@@ -8,7 +8,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
 import { jobDigest } from '@thaw/job/job-digest.ts';
-import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
+import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { detrWorkload, taskWorkload, transformerWorkloads, type Workload, writeWorkload } from '../gpu/workloads.ts';
 
@@ -67,7 +67,7 @@ export function corpusJobs(workload: string, versions: readonly number[]): Corpu
 export async function openCorpus(
   baseDir: string,
   workload: Workload,
-): Promise<(job: CorpusJob, adjust?: (options: PrepareOptions) => PrepareOptions) => Promise<PreparedJob>> {
+): Promise<(job: CorpusJob, prepare?: typeof prepareJob) => Promise<PreparedJob>> {
   await writeWorkload(baseDir, workload);
   const { task, model, data } = JSON.parse(await readFile(path.join(baseDir, 'job.yaml'), 'utf8'));
   const jobText = JSON.stringify({ task, model: { ...model, head: undefined }, data: data.source });
@@ -79,8 +79,9 @@ export async function openCorpus(
     hasTensorflow: true,
   };
   const tiny = new Map<number, PreparedJob>();
-  return async ({ defaults, samples, set }, adjust = (given) => given) => {
-    const small = tiny.get(defaults) ?? (await prepareJob({ ...options, defaults, set: ['data.shards=1'] }));
+  return async ({ defaults, samples, set }, prepare = prepareJob) => {
+    const small =
+      tiny.get(defaults) ?? (await prepareJob({ ...options, set: [`defaults=${defaults}`, 'data.shards=1'] }));
     tiny.set(defaults, small);
     const { job, manifest, dataRoot: root } = small;
     const { train } = manifest.sets;
@@ -90,14 +91,11 @@ export async function openCorpus(
     };
     const facts = { format: job.data.format, missing: [], warnings: [], listingWarnings: [], reading: { unused: [] } };
     const dataset = { ...facts, root, dividedBy: 'fractions' as const, manifest: { ...manifest, sets } };
-    return prepareJob(
-      adjust({
-        ...options,
-        defaults,
-        set,
-        stored: { data: dataset, settings: small.tokenizer && job.model.preprocessing },
-      }),
-    );
+    return prepare({
+      ...options,
+      set: [`defaults=${defaults}`, ...set],
+      stored: { data: dataset, settings: small.tokenizer && job.model.preprocessing },
+    });
   };
 }
 

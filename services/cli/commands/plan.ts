@@ -126,10 +126,10 @@ async function explain(world: World, job: string, options: PlanOptions): Promise
   if (await isForSweep(world, job, options))
     throw new ThawError('NotSupported', `${job}: found a sweep or --folds; --explain expects a single job`);
   const prepared = await prepareFile(world, job, { set: fieldOverrides(options) });
-  const { defaults, trace = [] } = prepared;
+  const { trace = [] } = prepared;
   const values = explainJob(prepared, (await parseFile(world, job, options)).given);
   const rules = trace.filter(({ changed }) => changed.length > 0).map(({ rule }) => rule);
-  const explanation = { defaults, values, rules, sideEffects: sideEffects(prepared) };
+  const explanation = { values, rules, sideEffects: sideEffects(prepared) };
   writeText(world.stdout, options.json ? `${JSON.stringify(explanation, null, 2)}\n` : explanationText(explanation));
 }
 

@@ -7,16 +7,15 @@ import { defaultColumns } from '@thaw/terminal/text-columns.ts';
 import { stringify } from 'yaml';
 
 export interface Explanation {
-  readonly defaults: number;
   readonly values: readonly ExplainedValue[];
   /** The rules that have changed the job. */
   readonly rules: readonly RuleText[];
   readonly sideEffects: readonly string[];
 }
 
-export function explanationText({ defaults, values, rules, sideEffects }: Explanation): string {
+export function explanationText({ values, rules, sideEffects }: Explanation): string {
   const lines = [
-    `Values with defaults: ${defaults}, as VALUE [ORIGIN OR RULES; FIELD THAT OVERRIDES IT]`,
+    'Values, as VALUE [ORIGIN OR RULES; FIELD THAT OVERRIDES IT]',
     ...values.map(valueText),
     '',
     'Rules',

@@ -1,13 +1,15 @@
-// The version of this build of Thaw, and of the software that it runs on. It is only for display: no digest, cache key
-// or compatibility check may depend on it.
+// The version of this build of Thaw, and of the software that it runs on. No digest of a job or a model depends on it.
 
 import os from 'node:os';
 import path from 'node:path';
 import packageFile from '../../../package.json' with { type: 'json' };
 import { programFile } from './program-file.ts';
 
-/** The version in package.json and the build ID, such as `0.3.0+1f2e3d4c5b`. */
-export const version: string = `${packageFile.version}+${buildId(programFile('cli').pathname)}`;
+/** Weights are bitwise reproducible within one release. */
+export const release: string = packageFile.version;
+
+/** The release and the build ID, such as `1.2.3+1f2e3d4c5b`, for display. */
+export const version: string = `${release}+${buildId(programFile('cli').pathname)}`;
 
 /**
  * Returns the build ID of a program, or `source` if it is not compiled. The folder of compiled programs is named by a

@@ -38,8 +38,9 @@ export function datasetOf({
 }
 
 /** Saves the dataset's facts and extracted samples once, and again if its bucket has moved. Throws StorageFailed. */
-export async function saveDataset(out: string, prepared: PreparedJob): Promise<void> {
-  const before = await readSavedDataset(out);
+export async function saveDataset(out: string, prepared: PreparedJob, isNew = false): Promise<void> {
+  if (prepared.plan.lacksSamples) return;
+  const before = isNew ? null : await readSavedDataset(out);
   const saved = { version: savedDatasetVersion, ...datasetOf(prepared) };
   if (before && before.remote?.root === saved.remote?.root) return;
   await writeJsonAtomic(factsFile(out), saved, 'saving the dataset summary in the output folder');
@@ -50,7 +51,7 @@ export async function saveDataset(out: string, prepared: PreparedJob): Promise<v
   await linkOrCopy(path.resolve(prepared.dataRoot, extracted), target).catch(() => undefined);
 }
 
-/** Returns null if the run's release stored only the manifest. Throws StorageFailed or VersionUnknown. */
+/** Returns null if the run has stored only the manifest. Throws StorageFailed or VersionUnknown. */
 export async function readSavedDataset(out: string): Promise<SavedDataset | null> {
   const doing = 'reading the dataset summary in the output folder';
   const record = await readRecord<SavedDataset & { version: number }>(factsFile(out), savedDatasetVersion, doing);

@@ -9,7 +9,7 @@ import { resultFiles } from '@thaw/results/result-files.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { serveRun } from './served-link.ts';
-import { saveTrainedTensors, servedDefaults, withServed } from './served-model.ts';
+import { saveTrainedTensors, withServed } from './served-model.ts';
 import { nightly, once, runOf, writeRun } from './testing/some-runs.ts';
 
 const [kernel, bias] = ['head/output/kernel', 'head/output/bias'];
@@ -130,10 +130,4 @@ it("the saved copy of a served model's weights omits the training step from the 
   await saveTrainedTensors(out, writeSafetensors(new Map(), { kind: 'thaw-state', version: '3', step: '8' }));
   const { metadata } = readSafetensors(await readFile(resultFiles(out).trained), 'what was kept');
   assert.deepEqual(metadata, { kind: 'thaw-state', version: '3', of: 'served' });
-});
-
-it("a recurring job's new run keeps the default settings with which the served model was trained", async (context) => {
-  const folder = path.dirname((await afterFirstRun(context, { ...nightly, defaults: 1 })).out);
-  assert.deepEqual(await servedDefaults(path.join(folder, runOf(2))), { defaults: 1 });
-  assert.deepEqual(await servedDefaults(path.join(folder, 'other')), {});
 });

@@ -11,9 +11,12 @@ import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { modelOutput, outputLayer } from '@thaw/graph/model-output.ts';
 import type { OutputScale } from '@thaw/graph/output-spec.ts';
+import { architectureChange } from '@thaw/job/inherited-model.ts';
 import type { ServedRun } from '@thaw/job/job-plan.ts';
-import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
+import { parseJobFile } from '@thaw/job/parse.ts';
+import type { ResolvedModel } from '@thaw/job/resolved-job.ts';
 import { jobOfRun } from '@thaw/job/run-names.ts';
+import type { PrepareOptions } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { readJsonFile } from '@thaw/results/read-json-file.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
@@ -21,7 +24,7 @@ import { storedThresholdsSchema } from '@thaw/tasks/objectives/multi-label/store
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { z } from 'zod';
 import { finalWeights, trainedTensors } from '../output/final-weights.ts';
-import { firstDifference, readSavedJob } from '../output/saved-job.ts';
+import { readSavedJob } from '../output/saved-job.ts';
 import { requireLinkPath, servedRun } from './served-link.ts';
 
 /** Saves the trained tensors of the selected `state`, which later runs need to test this model. */
@@ -38,7 +41,7 @@ export async function saveTrainedTensors(out: string, state: Uint8Array): Promis
 export async function withServed(prepared: PreparedJob, out: string): Promise<PreparedJob> {
   const { repeat, output } = prepared.job;
   const link = jobOfRun(out);
-  if (!repeat || link === null) return prepared;
+  if (!repeat || link === null || prepared.plan.lacksSamples) return prepared;
   await requireLinkPath(link);
   const rules = { serve: repeat.serve, metric: output.metric };
   const run = await servedRun(link);
@@ -56,22 +59,35 @@ export async function withServed(prepared: PreparedJob, out: string): Promise<Pr
   }
 }
 
-/** The served run's defaults version. A new run inherits it, because another head could not be compared with that model. */
-export async function servedDefaults(out: string): Promise<{ readonly defaults?: number }> {
+/** Returns the served model's architecture if only the defaults have given the job another one. */
+export async function architectureToInherit(
+  { out, ...text }: Pick<PrepareOptions, 'jobText' | 'fileName' | 'set'> & { readonly out: string },
+  { job, manifest }: PreparedJob,
+): Promise<ResolvedModel | null> {
   const link = jobOfRun(out);
-  if (link === null || (await servedRun(link)) === null) return {};
+  if (!job.repeat || link === null || (await servedRun(link)) === null) return null;
   // withServed() reports a run that cannot be read.
-  const saved = await readSavedJob(link).catch(() => null);
-  return saved ? { defaults: saved.defaults ?? 1 } : {};
+  const served = await readServed(link).catch(() => null);
+  if (!served || !isDeepStrictEqual(served.classes, [...manifest.classes])) return null;
+  const [before, now] = [served.savedJob, text].map(({ jobText, fileName, set }) => {
+    const { task, model, train } = parseJobFile(jobText, fileName, set).job.spec;
+    return [task, model, train.schedule?.preset];
+  });
+  const { resolved } = served.savedJob;
+  return isDeepStrictEqual(before, now) && architectureChange(resolved, job) ? resolved.model : null;
+}
+
+async function readServed(folder: string) {
+  const savedJob = await readSavedJob(folder);
+  return { savedJob, classes: await readJsonFile(resultFiles(folder).labels, z.array(z.string())) };
 }
 
 /** Loads the model in the folder. Throws if it cannot be tested in this run. */
 async function openServed(folder: string, prepared: PreparedJob) {
   const { graph, weights, manifest, plan } = prepared;
   const files = resultFiles(folder);
-  const savedJob = await readSavedJob(folder);
-  const classes = await readJsonFile(files.labels, z.array(z.string()));
-  const changed = firstDifference(architectureOf(savedJob.resolved), architectureOf(prepared.job));
+  const { savedJob, classes } = await readServed(folder);
+  const changed = architectureChange(savedJob.resolved, prepared.job);
   const incompatible = (how: string): ThawError => new ThawError('ModelInvalid', how);
   if (!isDeepStrictEqual(classes, [...manifest.classes]))
     throw incompatible(describeClassChange(classes, manifest.classes));
@@ -91,15 +107,6 @@ async function openServed(folder: string, prepared: PreparedJob) {
     return { state };
   const { thresholds } = await readJsonFile(files.thresholds, storedThresholdsSchema);
   return { state, thresholds: classes.map((name) => thresholds[name] ?? 0.5) };
-}
-
-/** The settings that must match for the tensors of two runs to be interchangeable. */
-function architectureOf({ task, model: { source: _source, weights: _weights, head, ...model } }: ResolvedJob): object {
-  // A standardization without stored statistics is the identity, and initializers do not matter after training.
-  const layers = head
-    .filter(({ kind }) => kind !== 'rescaling' && kind !== 'standardization')
-    .map((layer) => ({ ...layer, deviation: undefined }));
-  return { task, model: { ...model, head: layers } };
 }
 
 function describeClassChange(before: readonly string[], now: readonly string[]): string {

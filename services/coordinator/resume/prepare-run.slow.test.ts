@@ -17,7 +17,7 @@ import { writeSavedJob } from '../output/saved-job.ts';
 import { storeArtifacts } from '../store-artifacts.ts';
 import { JobDriver } from '../testing/builders.ts';
 import { checkpointIn } from '../testing/stopped-job.ts';
-import { prepareRun } from './prepare-run.ts';
+import { prepareRun, replaceEarlier } from './prepare-run.ts';
 
 const baseDir = await temporaryFolder({ after });
 await writeTinyJob(baseDir, { images: { classes: ['circle', 'square'], perClass: 20 } });
@@ -64,11 +64,19 @@ for (const { what, state, table, reason, ...changes } of [
   it(`${what} ${reason ? 'starts over' : 'continues'} when it is applied again`, async () => {
     const options = await anEarlierJob(state);
     if (table) await writeTable('labels.csv', table);
-    const { earlierJob } = (await prepareRun({ ...options, ...changes }, null)).prepared.plan;
+    const { prepared, startsOver } = await prepareRun({ ...options, ...changes }, null);
+    assert.ok(existsSync(resultFiles(options.out).blobs), 'a job that is refused later leaves the folder as it is');
+    const { earlierJob } = (startsOver ? await replaceEarlier(prepared, options.out, startsOver) : prepared).plan;
     assert.deepEqual([earlierJob?.isResumed, existsSync(`${options.out}.1`)], [!reason, Boolean(reason)]);
     if (reason) assert.match(earlierJob?.notes[0] ?? '', reason);
   });
 }
+
+it('a stored format that cannot be read fails the job, instead of starting it over', async () => {
+  const options = await anEarlierJob();
+  await writeFile(resultFiles(options.out).givenJob, JSON.stringify({ version: 99 }));
+  await assert.rejects(prepareRun(options, null), { code: 'VersionUnknown' });
+});
 
 it('a job that cannot start leaves the checkpoint to the next attempt', async () => {
   const options = await anEarlierJob();

@@ -9,21 +9,23 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { affectsWeights, changesBetween, type SettingChange } from '@thaw/job/corrections.ts';
 import type { EarlierJob } from '@thaw/job/job-plan.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
+import { engineFields } from '@thaw/job/resumed-job.ts';
 import { jobSettingsDigest } from '@thaw/job/settings-digests.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readEventLines } from '@thaw/results/run-files.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { diskBlobStore } from '../adapters/blob-store.ts';
 import { findCheckpoint } from '../adapters/checkpoint-store.ts';
 import { restorePointOf } from '../core/state/checkpoint.ts';
 import { setAside } from '../output/adopt-folder.ts';
 import { requireJobMarker } from '../output/output-folder.ts';
-import { readSavedJob, requireSameJob, type SavedJob } from '../output/saved-job.ts';
-import { engineFields, prepareAgain } from '../prepare-again.ts';
-import { servedDefaults } from '../repeat/served-model.ts';
-import type { ResumeOptions } from '../resumed-dataset.ts';
+import { readSavedJob, type SavedJob } from '../output/saved-job.ts';
+import { architectureToInherit } from '../repeat/served-model.ts';
+import { openStoredRun, prepareStored, type StoredRun } from './prepare-stored.ts';
 import { latestStage, type RunHistory, readHistory, trainedSoFar } from './run-history.ts';
+import type { ResumeOptions } from './stored-samples.ts';
 
 export interface RunPreparation extends ResumeOptions {
   readonly takeOver: boolean;
@@ -37,31 +39,51 @@ export interface PreparedRun {
   /** Set if a stopped run is resumed. */
   readonly history?: RunHistory | undefined;
   readonly changes?: readonly SettingChange[] | undefined;
+  /** Set if the job was prepared from its file alone, and replaces what the folder has saved. */
+  readonly isNew?: boolean;
+  /** Why the job does not continue the earlier one, whose folder it still has to replace. */
+  readonly startsOver?: string;
 }
 
 /** `saved` is the job of the run to resume or take over. Throws OutputConflict, and the errors of prepareJob(). */
 export async function prepareRun(options: RunPreparation, saved: SavedJob | null): Promise<PreparedRun> {
-  if (saved) return prepareResumed(options, saved, options.takeOver ? undefined : await readHistory(options.out));
+  if (saved) return prepareSaved(options, saved);
   if (!options.earlierJob) return prepareNew(options);
   const continued = await continueEarlier(options).catch(reasonToStartOver);
-  if (typeof continued !== 'string') return continued;
-  // A job that cannot start leaves the checkpoints to the next attempt.
-  const run = await prepareNew(options);
-  const moved = `the earlier output is in ${path.basename(await setAside(options.out))}`;
-  return withEarlierJob(run, { isResumed: false, notes: [continued, moved] });
+  return typeof continued === 'string' ? { ...(await prepareNew(options)), startsOver: continued } : continued;
+}
+
+/** Renames the earlier job's folder for a job that starts over. Call it last, so that a refused job changes nothing. */
+export async function replaceEarlier(prepared: PreparedJob, out: string, reason: string): Promise<PreparedJob> {
+  const moved = `the earlier output is in ${path.basename(await setAside(out))}`;
+  return withEarlierJob(prepared, { isResumed: false, notes: [reason, moved] });
 }
 
 async function prepareNew(options: RunPreparation): Promise<PreparedRun> {
-  return { prepared: await prepareJob({ ...options, ...(await servedDefaults(options.out)) }) };
+  const prepared = await prepareJob(options);
+  const architecture = await architectureToInherit(options, prepared);
+  return { prepared: architecture ? await prepareJob({ ...options, architecture }) : prepared, isNew: true };
 }
 
-async function prepareResumed(options: RunPreparation, saved: SavedJob, history?: RunHistory): Promise<PreparedRun> {
+async function prepareSaved(options: RunPreparation, saved: SavedJob): Promise<PreparedRun> {
+  const { out, takeOver } = options;
+  const run = await openStoredRun(out, saved);
+  const history = takeOver ? undefined : await readHistory(out);
+  if (run.manifest && run.graph) return prepareResumed(options, run, history);
+  // A run stores both before its first event, and removes them when it has succeeded.
+  const hasSucceeded = takeOver && (await requireJobMarker(out)).state === 'Succeeded';
+  if (!hasSucceeded && (await readEventLines(resultFiles(out).events)).length > 0)
+    return prepareResumed(options, run, history);
+  return { ...(await prepareNew(options)), history, isNew: !hasSucceeded };
+}
+
+async function prepareResumed(options: RunPreparation, run: StoredRun, history?: RunHistory): Promise<PreparedRun> {
+  const { saved } = run;
   const [before, now] = [saved, options].map(
     ({ jobText, fileName, set }) => parseJobFile(jobText, fileName, set).job.spec,
   );
   const trained = history && trainedSoFar(history);
-  const prepared = await prepareAgain(options, saved, trained);
-  requireSameJob(saved, prepared);
+  const prepared = await prepareStored(options, run, trained);
   if (!trained || history.events.length === 0) return { prepared, history, changes: saved.changes };
   if (!isDeepStrictEqual(before?.train, now?.train))
     for (const { name } of saved.resolved.stages.slice(0, trained.endedStages))
@@ -101,22 +123,15 @@ async function continueEarlier(options: RunPreparation): Promise<PreparedRun | s
   if (!checkpoint && latestStage(history) === 0) return 'the earlier job has no checkpoint';
   const saved = await readSavedJob(out);
   const notes: string[] = [];
-  const run = await prepareResumed({ ...options, isImplicit: true, warn: (note) => notes.push(note) }, saved, history);
+  const implicit = { ...options, isImplicit: true, warn: (note: string) => notes.push(note) };
+  const run = await prepareResumed(implicit, await openStoredRun(out, saved), history);
   const changed = engineFields.find((field) => saved.resolved.trainers[field] !== run.prepared.job.trainers[field]);
   if (changed && !allowEngineChange) return `trainers.${changed} has changed`;
-  return withEarlierJob(run, { isResumed: true, notes });
+  return { ...run, prepared: withEarlierJob(run.prepared, { isResumed: true, notes }) };
 }
 
-/** The errors that show a mismatch with the earlier job. Any other, such as an outage, must not cost its checkpoint. */
-const mismatchCodes: readonly ErrorCode[] = [
-  'OutputConflict',
-  'JobInvalid',
-  'DataInvalid',
-  'HeadMismatch',
-  'NotSupported',
-  'VersionUnknown',
-  'BlobCorrupt',
-];
+/** Any other error, such as an outage or a format that cannot be read, must not cost the earlier job's checkpoint. */
+const mismatchCodes: readonly ErrorCode[] = ['OutputConflict', 'BlobCorrupt'];
 
 function reasonToStartOver(thrown: unknown): string {
   if (!(thrown instanceof ThawError) || !mismatchCodes.includes(thrown.code)) throw thrown;
@@ -124,6 +139,6 @@ function reasonToStartOver(thrown: unknown): string {
   return thrown.message.split(/; (?!expected)/)[0] as string;
 }
 
-function withEarlierJob({ prepared, ...run }: PreparedRun, earlierJob: EarlierJob): PreparedRun {
-  return { ...run, prepared: { ...prepared, plan: { ...prepared.plan, earlierJob } } };
+function withEarlierJob(prepared: PreparedJob, earlierJob: EarlierJob): PreparedJob {
+  return { ...prepared, plan: { ...prepared.plan, earlierJob } };
 }

@@ -73,9 +73,12 @@ export function shownBest({ events }: RunHistory): ShownEpoch | undefined {
 }
 
 /** The plan's fields for `--finish`. */
-export function finishPlan(history: RunHistory, { retention }: Pick<JobPlan, 'retention'>): Partial<JobPlan> {
+export function finishPlan(
+  history: RunHistory,
+  { retention, lacksSamples }: Pick<JobPlan, 'retention' | 'lacksSamples'>,
+): Partial<JobPlan> {
   const [shown, end] = [shownBest(history), eventsOfKind(history, 'jobFailed', 'snapshotStored').at(-1)];
   // The last weights have not been validated, so they may be ruined, or have forgotten too much.
   const isLastUnsafe = retention !== undefined || (end?.kind === 'jobFailed' && end.code === 'NonFinite');
-  return { ...(shown && { shownBestEpoch: shown.epoch }), ...(isLastUnsafe && { weights: 'best' }) };
+  return { ...(shown && !lacksSamples && { shownBestEpoch: shown.epoch }), ...(isLastUnsafe && { weights: 'best' }) };
 }

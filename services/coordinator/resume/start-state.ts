@@ -64,8 +64,12 @@ export async function startState(
     const firstEvent = await resumed(taken, { plan, runToken, blobs, unavailable, changes, history });
     return { taken, firstEvent, before: { badSamples: firstEvent.badSamples, lines: [] } };
   }
-  if (isLostWithProcess(taken)) {
-    const asIs = { plan: { ...taken.plan, replicas: taken.wanted }, runToken: taken.runToken, blobs, unavailable };
+  // Another release's plan and trainers are replaced, so the job continues from its checkpoint.
+  const isUpgrade = taken.plan.release !== plan.release && !isTerminal(taken);
+  if (isUpgrade || isLostWithProcess(taken)) {
+    const { earlierJob } = taken.plan;
+    const current = isUpgrade ? { ...plan, ...(earlierJob && { earlierJob }) } : taken.plan;
+    const asIs = { plan: { ...current, replicas: taken.wanted }, runToken: taken.runToken, blobs, unavailable };
     const firstEvent = await resumed(taken, { ...asIs, changes });
     return { taken, firstEvent, before: { badSamples: firstEvent.badSamples, lines } };
   }

@@ -39,7 +39,7 @@ export function aPreparedJob({ stages }: { readonly stages: readonly StagePlan[]
   const { artifacts: _, ...plan } = aPlan({ stages });
   return {
     job: aJob(stages),
-    defaults: 2,
+    dataWarnings: [],
     jobDigest: digestOf('job'),
     modelDigest: digestOf('model'),
     origin: 'Made up for tests.',

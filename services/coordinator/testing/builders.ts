@@ -43,6 +43,7 @@ export function aStage(changes: Partial<StagePlan> = {}): StagePlan {
 export function aPlan(changes: Partial<JobPlan> = {}): JobPlan {
   return {
     name: 'digits',
+    release: '1.2.3',
     jobDigest: `sha256:${'1'.repeat(64)}`,
     artifacts: {
       job: `sha256:${'2'.repeat(64)}`,

@@ -97,17 +97,3 @@ test('the last-blocks preset unfreezes the last third of the backbone for 2000 o
   for (const unchanged of [{ samples: 1999 }, { defaults: 2 }, { facts: { hasPretrainedHead: true } }])
     assert.equal(summary(unchanged), '3,last(2),20,16,0.0001,loss,3');
 });
-
-test('a job with the last-blocks preset gets the same settings when resumed', () => {
-  const changes = { samples: 3000, train: preset('last-blocks') };
-  const job = resolved(changes);
-  assert.deepEqual(resolved({ ...changes, overrides: { microBatch: job.train.microBatch } }), job);
-});
-
-test('a rounding difference does not change the layer-wise LR decay of a resumed job', () => {
-  const decayWith = (...layerDecays: number[]) =>
-    resolved({ train: preset('fastai'), overrides: { layerDecays } }).stages[1]?.layerDecay as number;
-  const decay = decayWith();
-  const neighbor = decay * (1 + Number.EPSILON);
-  assert.deepEqual([decayWith(1, neighbor), decayWith(1, 0.5)], [neighbor, decay]);
-});

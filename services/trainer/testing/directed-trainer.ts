@@ -52,7 +52,6 @@ export async function servedJob(prepared: PreparedJob, folder: string): Promise<
       dataRoot,
       stageGpuBytes: [],
       checkDigests: [],
-      inheritedCpuFeatures: '',
       sharedFolder: '',
       jobDigest: job,
       graphDigest: graph,

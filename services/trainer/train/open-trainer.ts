@@ -76,7 +76,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const compiles = compile && hasDevice({ kind, gpus });
   const choice = compiles ? await agreeOnCompileMode({ ...options, ...loader, link, welcome, context }) : null;
   observeEngine({ ...link.board, opening: (open) => asFirstDeviceCall(link, open) });
-  const loaded = { ...loader, ...(await openJobEngine(context, choice?.mode, welcome.inheritedCpuFeatures)) };
+  const loaded = { ...loader, ...(await openJobEngine(context, choice?.mode)) };
   const { engine, model } = loaded;
   const loadBlock = unchecked.forChecks(loaded.loadBlock, blockSizeOf(context.graph) * loaded.reader.rowBytes);
   const { engineClass } = engine;

@@ -13,28 +13,18 @@ import { attentionCalls } from './attention-calls.ts';
 
 const here = path.join(repositoryRoot, 'test/gpu/compiled');
 
-async function runCases(context: TestContext, ...args: string[]) {
+async function runCases(context: TestContext) {
   const gpu = await nullGpu(await temporaryFolder(context), { NULL_GPU_TIMING: '1' });
   const options = { cwd: here, env: { ...process.env, ...gpu.env } };
-  const { stdout } = await promisify(execFile)(
-    process.execPath,
-    ['--import', 'tsx', './run-attention.ts', ...args],
-    options,
-  );
+  await promisify(execFile)(process.execPath, ['--import', 'tsx', './run-attention.ts'], options);
   const folder = gpu.env.NULL_GPU_PROGRAMS as string;
   const programs = (ending: string): string[] =>
     readdirSync(folder, { recursive: true, encoding: 'utf8' })
       .filter((name) => name.includes('.region_') && name.endsWith(ending))
       .sort()
       .map((name) => readFileSync(path.join(folder, name), 'utf8'));
-  return { gpu, programs, cpuFeatures: stdout };
+  return { gpu, programs };
 }
-
-it('a run that release 0.6.0 started keeps its CPU features and its unmasked backward pass', async (context) => {
-  const { programs, cpuFeatures } = await runCases(context, 'avx512f');
-  const calls = programs('before_optimizations.txt').join();
-  assert.deepEqual([cpuFeatures, /SoftmaxBackward/.test(calls), /PADDING/.test(calls)], ['avx512f', true, false]);
-});
 
 it("fused attention has JAX's operands, layouts and configuration, and a deterministic backward pass", async (context) => {
   const { gpu, programs } = await runCases(context);

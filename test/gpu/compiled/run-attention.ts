@@ -1,5 +1,4 @@
-// Compiles and launches each case of fused attention, as one program with its backward pass. The argument is
-// EngineOptions.inheritedCpuFeatures.
+// Compiles and launches each case of fused attention, as one program with its backward pass.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
@@ -8,8 +7,7 @@ import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorfl
 import { attentionCases } from './attention-calls.ts';
 
 const options = { kind: 'tensorflow', threads: 1, gpus: 1, compileMode: 'fusedAttention' } as const;
-const { engineClass } = await createEngine({ ...options, inheritedCpuFeatures: process.argv[2] });
-process.stdout.write(engineClass.cpuFeatures);
+await createEngine(options);
 const compile = compileGraphs(tensorflowBackend(), options);
 for (const { shape, keyHeads, isTaped, hasBias, isCausal } of attentionCases) {
   const [batch = 0, , length = 0, size = 0] = shape;

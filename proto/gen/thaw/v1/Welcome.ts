@@ -20,7 +20,6 @@ export interface Welcome {
   'stageGpuBytes'?: (number | string | Long)[];
   'compilation'?: (_thaw_v1_CompileChoice | null);
   'checkDigests'?: (string)[];
-  'inheritedCpuFeatures'?: (string);
   'prefetch'?: (_thaw_v1_Prefetch | null);
   '_compilation'?: "compilation";
   '_prefetch'?: "prefetch";
@@ -42,7 +41,6 @@ export interface Welcome__Output {
   'stageGpuBytes': (number)[];
   'compilation'?: (_thaw_v1_CompileChoice__Output | null);
   'checkDigests': (string)[];
-  'inheritedCpuFeatures': (string);
   'prefetch'?: (_thaw_v1_Prefetch__Output | null);
   '_compilation'?: "compilation";
   '_prefetch'?: "prefetch";

@@ -4,6 +4,7 @@
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import { setNames } from '@thaw/common/data/manifest.ts';
 import { clipPoolings } from '@thaw/graph/head-search/clip-pooling.ts';
+import { migrateSchedule } from '@thaw/results/migration/job-state.ts';
 import type {
   EpochRecord,
   Metrics,
@@ -14,7 +15,6 @@ import type {
   StageRestart,
 } from '@thaw/tasks/evaluation/measurements.ts';
 import { z } from 'zod';
-import { migrateSchedule } from '../../core/state/migrate.ts';
 import type { LossRecord, StageRecord, StoredState } from '../../core/state/stage-record.ts';
 import type { StageResult } from '../../core/state/state.ts';
 

@@ -50,5 +50,5 @@ export function faultsSinceCheckpoint({ faults = [] }: JobState, latest: NodeFau
 }
 
 export function countFailed(faults: readonly NodeFault[]): number {
-  return faults.flatMap(({ trainer, failedTrainers = [trainer] }) => failedTrainers).length;
+  return faults.flatMap(({ failedTrainers }) => failedTrainers).length;
 }

@@ -54,7 +54,7 @@ function judgeLocally(state: JobState, fault: NodeFault): Ruling {
   if (isRestartedLocally(fault.code)) {
     if (!hasRecurred) return continues('a new process often clears this error');
     // Before training starts, the successors of failed trainers are members that have proved nothing.
-    const failed = generation === null ? (fault.failedTrainers ?? []) : [fault.trainer];
+    const failed = generation === null ? fault.failedTrainers : [fault.trainer];
     return members.filter(({ name }) => !failed.includes(name)).length < plan.trainersMin
       ? fails('the error has recurred, and too few other trainers remain')
       : continues('enough other trainers remain');

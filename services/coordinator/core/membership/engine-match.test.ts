@@ -37,19 +37,31 @@ it('a trainer with other library versions is accepted if its numerical results a
   assert.deepEqual([play.state.engine?.engineClass, play.state.engineChange], [first.engineClass, undefined]);
 });
 
-it('a GPU job that recorded CPU features accepts a trainer with others, and passes its own on for the cache keys', () => {
-  const onGpu = (cpuFeatures: string) => withClass({ device: 'GPU', gpu: 'A100', cpuFeatures });
-  const inherited = ({ state }: JobDriver) => welcomeMessage(state, '', '').inheritedCpuFeatures;
-  const play = abandoned({}, onGpu('avx2'));
-  assert.deepEqual([joins(play, 1, onGpu('')), joins(play, 2, { ...onGpu(''), probeDigest: 'other' })], [true, false]);
-  assert.deepEqual([play.state.engineChange, inherited(play)], [undefined, 'avx2']);
-  const others = [abandoned({}), abandoned({}, onGpu('')), abandoned({ allowsEngineChange: true }, onGpu('avx2'))];
-  assert.deepEqual(others.map(inherited), [undefined, undefined, undefined]);
+/** The same job after an upgrade. */
+function upgraded(plan: object = {}): JobDriver {
+  const play = abandoned(plan);
+  play.state = { ...play.state, plan: { ...play.state.plan, release: 'next' } };
+  return play;
+}
+
+it('an upgraded job accepts other results once, on the same hardware', () => {
+  const [play, other] = [upgraded(), { probeDigest: 'other' }];
+  assert.equal(welcomeMessage(play.state, '', '').checkDigests, undefined);
+  assert.deepEqual([joins(play, 1, differing['another CPU']), joins(play, 2, other)], [false, true]);
+  assert.equal(logged(play, 'engineChanged').length, 1);
+  play.dispatch({ kind: 'lost', from: incarnationOf(2), reason: 'silent' });
+  assert.deepEqual([joins(play, 3), joins(play, 4, other)], [false, true]);
 });
 
-it("a job that has not recorded its trainers' math functions requires all trainers to match the next one", () => {
-  const play = abandoned({}, { runtimeDigest: '' });
-  assert.deepEqual([joins(play, 1), joins(play, 2, { runtimeDigest: 'other' })], [true, false]);
+it('an upgrade with the same results is no engine change, and allows none later', () => {
+  const play = upgraded();
+  assert.ok(joins(play, 1));
+  play.dispatch({ kind: 'lost', from: incarnationOf(1), reason: 'silent' });
+  assert.deepEqual([joins(play, 2, { probeDigest: 'other' }), play.state.engineChange], [false, undefined]);
+});
+
+it('an upgraded job whose pretrained model could not be verified requires the same results', () => {
+  assert.equal(joins(upgraded({ isModelUnverified: true }), 1, { probeDigest: 'other' }), false);
 });
 
 for (const [what, changes] of Object.entries(differing)) {

@@ -15,7 +15,7 @@ import { judgeError } from '../failures/verdict.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
 import type { JobEngine, Member, NodeFault } from '../state/member.ts';
-import { isDone, type JobState } from '../state/state.ts';
+import { isDone, isUpgraded, type JobState } from '../state/state.ts';
 import { revisionsToSend } from './directive.ts';
 import { fail } from './failing.ts';
 
@@ -75,19 +75,21 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
     probeDigest,
     stageProbeDigests,
     runtimeDigest,
+    release: state.plan.release,
     ...(uncheckedSamples && { uncheckedSamples }),
   };
   if (probeDigest === '') return refuseUncheckedGpu(state, now, member, engineClass.gpu);
   const difference = state.engine && engineDifference(state.engine, trainerEngine);
-  if (difference && !(state.plan.allowsEngineChange && canChangeEngine(state, member))) {
+  const isAllowed =
+    state.plan.allowsEngineChange || (isUpgraded(state) && hasSameHardware(state.engine, trainerEngine));
+  if (difference && !(isAllowed && canChangeEngine(state, member))) {
     const message = `${member.name} would not compute bitwise identical results: ${difference}`;
     const { name } = member;
     return refuse(withoutMember(state, member), now, { incarnation: from, name, code: 'EngineClassMismatch', message });
   }
   const matched = difference ? changeEngine(state, now, trainerEngine, difference) : state;
   // A job keeps its first engine's versions, which are part of its stage cache keys.
-  const first = matched.engine ?? trainerEngine;
-  const engine = first.uncheckedSamples === trainerEngine.uncheckedSamples ? { ...first, runtimeDigest } : first;
+  const engine = { ...(matched.engine ?? trainerEngine), release: state.plan.release };
   const members = state.members.map((other) => (other === member ? { ...member, ready: true, metricsPort } : other));
   const facts = { trainer: member.name, engineClass, probeDigest };
   const joined = record({ ...matched, engine, members }, now, { kind: 'trainerReady', ...facts });
@@ -234,18 +236,19 @@ function engineDifference(job: JobEngine, trainer: JobEngine): string | null {
 }
 
 function causeOfDifference(job: JobEngine, trainer: JobEngine): string | null {
-  // Up to release 0.6.0, a GPU's engine class had the features of its host's CPU.
-  const hardwareOf = ({ engineClass }: JobEngine): string =>
-    canonicalJson({ ...engineClass, version: '', ...(engineClass.gpu && { cpuFeatures: '' }) });
-  if (hardwareOf(job) !== hardwareOf(trainer)) return 'different engine class';
+  if (!hasSameHardware(job, trainer)) return 'different engine class';
   if (job.uncheckedSamples !== trainer.uncheckedSamples) {
     const isSameVersion = job.engineClass.version === trainer.engineClass.version;
     return isSameVersion ? null : 'different library versions, and a sample of the determinism check is unavailable';
   }
   if (job.probeDigest !== trainer.probeDigest)
     return 'same engine class, but the determinism check gave a different digest';
-  const isSameRuntime = !job.runtimeDigest || job.runtimeDigest === trainer.runtimeDigest;
+  const isSameRuntime = job.runtimeDigest === trainer.runtimeDigest;
   return isSameRuntime ? null : 'same engine class, but the math functions or sample decoders give different results';
+}
+
+function hasSameHardware(job: JobEngine | null, trainer: JobEngine): boolean {
+  return canonicalJson({ ...job?.engineClass, version: '' }) === canonicalJson({ ...trainer.engineClass, version: '' });
 }
 
 function describeEngine({ engineClass, probeDigest }: JobEngine): string {

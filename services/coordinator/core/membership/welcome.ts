@@ -2,20 +2,20 @@
 
 import type { Welcome } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { JobState } from '../state/state.ts';
+import { isUpgraded } from '../state/state.ts';
 import { prefetchMessage } from './prefetch.ts';
 
 export function welcomeMessage(state: JobState, incarnation: string, natsUrl: string): Welcome {
   const { uid, term, runToken, plan, compilation, engine } = state;
   const { artifacts } = plan;
-  const { gpu, cpuFeatures } = engine?.engineClass ?? {};
+  const isEngineFixed = engine !== null && !plan.allowsEngineChange && !isUpgraded(state);
   return {
     uid,
     name: plan.name,
     term,
     runToken,
     natsUrl,
-    ...(engine && !plan.allowsEngineChange && { checkDigests: [engine.probeDigest, engine.runtimeDigest ?? ''] }),
-    ...(gpu && cpuFeatures && !plan.allowsEngineChange && { inheritedCpuFeatures: cpuFeatures }),
+    ...(isEngineFixed && { checkDigests: [engine.probeDigest, engine.runtimeDigest] }),
     jobDigest: artifacts.job,
     graphDigest: artifacts.graph,
     previousGraphDigest: artifacts.previousGraph ?? '',

@@ -7,6 +7,7 @@ import { assignChunks } from '../extraction/chunks.ts';
 import { wantedNow } from '../membership/choose-members.ts';
 import { resumedCompilation } from '../membership/compilation.ts';
 import { badSamplesOf } from '../stages/bad-samples.ts';
+import { finishEarly, withoutDowntime } from '../stages/progression.ts';
 import { dueStages } from '../state/accepted-stages.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision, Effect } from '../state/events.ts';
@@ -86,6 +87,7 @@ export function onRestored(state: JobState, now: number, event: Restored): Decis
     ...(damaged.length > 0 && { damaged }),
     ...(corrections.length > 0 && { corrections }),
   });
+  if (plan.lacksSamples) return finishEarly(withoutDowntime(logged, now), now);
   return { state: stillGathering(logged), effects: search };
 }
 

@@ -1,7 +1,10 @@
 // `--finish` ends a stopped run where it is. A checkpoint precedes the validation of its epoch, and a crash can lose it, so
 // the run first catches up with the last epoch that was shown as the best.
 
+import { sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
+import { chosenEpoch } from '../state/accepted-stages.ts';
 import { currentStage, type JobState, sourceEpoch } from '../state/state.ts';
+import { evaluatedModel } from './evaluated-model.ts';
 
 export function isFinishDue({ plan, stages }: JobState): boolean {
   if (!plan.isToFinish) return false;
@@ -22,4 +25,13 @@ export function withoutUnvalidatedEpoch(state: JobState): JobState {
   const dropped: JobState = { ...state, stages, resumed: { ...resumed, at: null } };
   if (plan.weights === 'best' || !resumed.at || !latestState || stages.length < state.stages.length) return dropped;
   return { ...dropped, latestState: { ...latestState, digest: resumed.at.state, epoch: cursor.epoch } };
+}
+
+/** Records a test of no samples for the selected weights. */
+export function withEmptyTest(state: JobState): JobState {
+  const testSums = sumEvaluated([]);
+  const { objective, ...model } = evaluatedModel(state.plan, 'test');
+  const { stage, epoch } = chosenEpoch(state);
+  const test = { ...objective.evaluation.metrics(testSums, model), badSamples: 0, stage, epoch };
+  return { ...state, test, pending: { ...state.pending, testSums } };
 }

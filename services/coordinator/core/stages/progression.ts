@@ -38,7 +38,7 @@ import {
   type Work,
 } from '../state/state.ts';
 import { epochStops } from './epoch-stops.ts';
-import { endedEarly, isFinishDue, withoutUnvalidatedEpoch } from './finish-early.ts';
+import { endedEarly, isFinishDue, withEmptyTest, withoutUnvalidatedEpoch } from './finish-early.ts';
 import { initialPlateau, isWorse } from './judge.ts';
 import { mayDiverge, restartsOf } from './rate-check.ts';
 
@@ -61,7 +61,7 @@ export function startTraining(state: JobState, now: number): Decision {
 }
 
 /** Ends the current stage at the checkpoint, by the rules of its normal end. */
-function finishEarly(given: JobState, now: number): Decision {
+export function finishEarly(given: JobState, now: number): Decision {
   const state = withoutUnvalidatedEpoch(given);
   return state.stages.at(-1)?.ended === null ? continueAfterEpoch(endedEarly(state), now) : afterLastStage(state, now);
 }
@@ -398,6 +398,7 @@ function closeStage(state: JobState, now: number): JobState {
 /** Issues the next of the final evaluations: the test of the served model, calibration, or the test. */
 export function afterLastStage(state: JobState, now: number): Decision {
   if (!lastAcceptedStage(state.stages)) return fail(state, now, { code: 'NothingLeft', message: nothingLeft(state) });
+  if (state.plan.lacksSamples) return exportResult(withEmptyTest(state));
   const { served } = state.plan.artifacts;
   if (served !== undefined && !state.servedTest) return testServed(state, served);
   if (state.plan.calibrate === 'thresholds') return chooseThresholds(state);

@@ -5,13 +5,13 @@
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
-import { migrateCheckpointFile } from './migrate.ts';
+import { migrateCheckpointFile } from '@thaw/results/migration/job-state.ts';
 import { referencedStates } from './references.ts';
 import type { Checkpoint, JobState, RestorePoint, Schedule, SeenBadSamples } from './state.ts';
 
-/** Format version of a checkpoint file. migrate.ts converts older ones. */
-const checkpointVersion = 3;
-const checkpointVersionsRead: readonly unknown[] = [1, 2, checkpointVersion];
+/** Format version of a checkpoint file. */
+const checkpointVersion = 4;
+const checkpointVersionsRead: readonly unknown[] = [1, 2, 3, checkpointVersion];
 const checkpointKind = 'thaw-snapshot';
 /** Every checkpoint file begins with this text. */
 export const checkpointPrefix = `{"kind":"${checkpointKind}"`;
@@ -42,7 +42,7 @@ export function encodeCheckpoint(checkpoint: Checkpoint, badSamples: SeenBadSamp
   return JSON.stringify({ kind: checkpointKind, version: checkpointVersion, numericsVersion, checkpoint, badSamples });
 }
 
-/** Parses a verified checkpoint file. Throws VersionUnknown for another format or numerics version. */
+/** Parses a verified checkpoint file. Throws VersionUnknown for another format, or newer numerics. */
 export function decodeCheckpoint(
   text: string,
   what: string,
@@ -55,7 +55,7 @@ export function decodeCheckpoint(
       `${what}: found ${found}; expected ${checkpointKind} version ${checkpointVersionsRead[0]} to ${checkpointVersion}`,
     );
   }
-  if (file.numericsVersion !== numericsVersion) {
+  if (!(Number(file.numericsVersion) <= numericsVersion)) {
     throw new ThawError(
       'VersionUnknown',
       `${what}: found numerics version ${file.numericsVersion}, but this Thaw uses version ${numericsVersion}; ` +

@@ -7,10 +7,12 @@ import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts
 export interface JobEngine {
   readonly engineClass: EngineClass__Output;
   readonly probeDigest: string;
-  /** Digest of the determinism check for each stage. Empty if trainers do not report it. */
+  /** Digest of the determinism check for each stage. */
   readonly stageProbeDigests: readonly string[];
-  /** Digest of the check of the math functions and sample decoders. Absent in states of 0.2.0. */
-  readonly runtimeDigest?: string;
+  /** Digest of the check of the math functions and sample decoders. */
+  readonly runtimeDigest: string;
+  /** The last release whose trainers had these results. */
+  readonly release: string;
   /** Identifies the samples of the checks that were unavailable. Digests are comparable only if these are the same. */
   readonly uncheckedSamples?: string;
 }
@@ -24,7 +26,7 @@ export interface Member {
   readonly metricsPort: number;
   /** True for an extra trainer that does not count toward the desired number. */
   readonly isGuest: boolean;
-  /** The trainer's node; absent for trainers of older releases. */
+  /** The trainer's node, if it has reported one. */
   readonly node?: string;
   /** The result of the trainer's compilation check, until the job has chosen its mode. */
   readonly checked?: CompileChoice;
@@ -51,8 +53,8 @@ export interface NodeFault {
   readonly message: string;
   /** The same for faults between which the job has not advanced. */
   readonly position: string;
-  /** The step of the job's newest checkpoint at that time. Absent in states of 0.6.0. */
-  readonly checkpointStep?: number;
-  /** The node's trainers that have had this error in this position. Absent in states of 0.5.0. */
-  readonly failedTrainers?: readonly string[];
+  /** The step of the job's newest checkpoint at that time. */
+  readonly checkpointStep: number;
+  /** The node's trainers that have had this error in this position. */
+  readonly failedTrainers: readonly string[];
 }

@@ -40,8 +40,8 @@ describe('reading files from other versions', () => {
   });
 
   it('a job state with a newer version than supported is rejected', () => {
-    const newer = readFileSync(path.join(stored, 'job-state-8.json'), 'utf8').replace('"version": 8', '"version": 12');
-    assert.throws(() => decodeState(Buffer.from(newer)), /version 12;.* 8 to 11/);
+    const newer = readFileSync(path.join(stored, 'job-state-8.json'), 'utf8').replace('"version": 8', '"version": 13');
+    assert.throws(() => decodeState(Buffer.from(newer)), /version 13;.* 8 to 12/);
   });
 });
 
@@ -66,9 +66,15 @@ describe('reading files that use old field names', () => {
     });
     const current = { priorSums: sums, checkpointMember: 1, transfer };
     assert.deepEqual(found, {
-      version: 11,
+      version: 12,
       coordinatorId: 'c',
-      plan: { classes: 2, transferPartBytes: 4, artifacts: { previousGraph: 'sha256:b' } },
+      plan: {
+        release: '',
+        task: 'imageClassification',
+        classes: 2,
+        transferPartBytes: 4,
+        artifacts: { previousGraph: 'sha256:b' },
+      },
       latestState: state,
       previousTask: metrics,
       syncPoint: { number: 3, kind: 'checkpoint', member: 0 },
@@ -77,6 +83,14 @@ describe('reading files that use old field names', () => {
       preparation: { train: current },
       outbox,
     });
+  });
+
+  it("a GPU's engine class loses its host's CPU features", () => {
+    const { engine } = decoded({
+      version: 11,
+      engine: { engineClass: { gpu: 'A100', cpuFeatures: 'avx2', version: 'a' } },
+    });
+    assert.deepEqual([engine?.engineClass.cpuFeatures, engine?.release, engine?.runtimeDigest], ['', '', '']);
   });
 
   it('a stored "rank" command is renamed to "rankBlocks"', () => {

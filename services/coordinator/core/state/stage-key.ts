@@ -46,6 +46,7 @@ function keyOf(
   const { graph, previousGraph, weights } = plan.artifacts;
   return digestOfJson({
     ...stageFields,
+    release: plan.release,
     numericsVersion,
     engineClass,
     // The determinism check does not cover the update, and a GPU's has had other rounding.

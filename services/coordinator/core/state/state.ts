@@ -30,7 +30,7 @@ import type { Generation, JobEngine, Member, NodeFault } from './member.ts';
 import type { StageRecord, StoredState } from './stage-record.ts';
 
 /** Format version of the stored state. migrate.ts converts older ones. */
-export const jobStateVersion = 11;
+export const jobStateVersion = 12;
 /** Oldest format version of the stored state that can be read. */
 export const jobStateVersionMin = 8;
 
@@ -471,4 +471,9 @@ export interface StageResult {
    * in the record.
    */
   readonly latestState: StoredState;
+}
+
+/** Whether no trainer of this release has joined yet. The first one may have other results than the job has had. */
+export function isUpgraded({ engine, plan }: JobState): boolean {
+  return engine !== null && engine.release !== plan.release && !plan.isModelUnverified;
 }

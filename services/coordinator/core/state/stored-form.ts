@@ -1,7 +1,7 @@
 // Serializes the job state for JetStream KV: versioned, limited in size, and without the pending reports.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { migrateState } from './migrate.ts';
+import { migrateState } from '@thaw/results/migration/job-state.ts';
 import { nothingPending } from './pending.ts';
 import { type JobState, jobStateVersion, jobStateVersionMin } from './state.ts';
 

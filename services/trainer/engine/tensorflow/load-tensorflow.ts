@@ -13,7 +13,6 @@ import { engineUnavailableReason } from '../../../setup/engine.mjs';
 import { Device } from '../device/device.ts';
 import type { EngineClass, EngineOptions } from '../engine.ts';
 import { runtimeVersions } from '../runtime-versions.ts';
-import { leaveLastTileUnmasked } from '../xla/fused-attention.ts';
 import { TensorflowBackend } from './backend.ts';
 import { cpuFeatures } from './cpu-features.ts';
 import { cudaCompilerFolder, cudaLibraryFiles, isCudaBuild, loadCudaLibraries } from './cuda-libraries.ts';
@@ -42,7 +41,7 @@ const reasonsMax = 3;
 
 /** Registers the backend. Throws SetupMissing, or EngineUnavailable if the machine does not meet the job's needs. */
 export async function loadTensorflow(options: EngineOptions): Promise<EngineClass> {
-  const { threads, gpus, products, compileMode = 'off', inheritedCpuFeatures = '' } = options;
+  const { threads, gpus, products, compileMode = 'off' } = options;
   invariant(
     preloadedThreads === undefined || (preloadedThreads === threads && gpus === 0),
     `TensorFlow was loaded for ${preloadedThreads} threads`,
@@ -63,12 +62,11 @@ export async function loadTensorflow(options: EngineOptions): Promise<EngineClas
     engine: 'tensorflow',
     version: `tensorflow ${library.TF_Version()}, tfjs ${tf.version_core}, ${runtimeVersions()}${isSimulated ? ', device path' : ''}`,
     device: isOnGpu ? 'GPU' : 'CPU',
-    cpuFeatures: isOnGpu ? inheritedCpuFeatures : cpuFeatures().join(' '),
+    cpuFeatures: isOnGpu ? '' : cpuFeatures().join(' '),
     threads,
     gpu: isOnGpu ? await describeGpu(loadWithKoffi, { allowsTf32: allowsTf32(products) }) : '',
     ...(compileMode !== 'off' && { compileMode }),
   };
-  if (inheritedCpuFeatures !== '') leaveLastTileUnmasked();
   tensorflowBackend().device = isOnGpu || isSimulated ? openDevice(library, isOnGpu) : null;
   return products === 'bfloat16' ? withBfloat16Matmul(engineClass) : engineClass;
 }

@@ -25,12 +25,6 @@ type Pass = keyof typeof contractions;
  * (NVIDIA/cudnn-frontend, issue 160). A padding mask excludes them. The frontend adds one itself from version 1.15 on.
  */
 const tileKeys = 128;
-let masksLastTile = true;
-
-/** Makes this process compute as release 0.6.0 did. The mask may select other kernels, which its runs would refuse. */
-export function leaveLastTileUnmasked(): void {
-  masksLastTile = false;
-}
 
 export function fusedAttention(
   { ops, nodeOf, tensorOf }: Trace,
@@ -39,7 +33,7 @@ export function fusedAttention(
 ): tf.Tensor {
   const { queries, keys, values, bias } = operands;
   const [samples, , positions] = keys.shape as [number, number, number, number];
-  const isPadded = masksLastTile && positions % tileKeys !== 0;
+  const isPadded = positions % tileKeys !== 0;
   const rounded = (x: tf.Tensor): Node => ops.cast(nodeOf(x), 'bfloat16');
   const widened = (x: Node): tf.Tensor => tensorOf(ops.cast(x, 'float32'));
   const call = (pass: Pass, inputs: readonly Node[], outputs: readonly TensorSpec[]): Node[] => {

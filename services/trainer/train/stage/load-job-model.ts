@@ -35,10 +35,9 @@ export async function loadJobModel(
 export async function openJobEngine(
   { job, graph, source }: JobContext,
   compileMode?: CompileMode,
-  inheritedCpuFeatures?: string,
 ): Promise<Pick<LoadedModel, 'engine' | 'model'>> {
   const { engine: kind, threads, gpus, products } = job.trainers;
-  const engine = await createEngine({ kind, threads, gpus, products, compileMode, inheritedCpuFeatures });
+  const engine = await createEngine({ kind, threads, gpus, products, compileMode });
   return { engine, model: engine.loadModel(graph, source, modalityOf(job.task).toInput(job.model.preprocessing)) };
 }
 

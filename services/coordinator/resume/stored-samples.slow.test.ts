@@ -8,9 +8,9 @@ import { smallBucket } from '@thaw/datasets/remote/testing/small-bucket.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { writeImages } from '../../test/support/fixtures/tiny-images.ts';
-import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';
+import { aTinyJob, type Fields, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import {
   chatChanges,
   entityChanges,
@@ -21,31 +21,13 @@ import {
   writeTinyEntities,
   writeTinyQuestions,
   writeTinyTexts,
-} from '../../test/support/fixtures/tiny-texts.ts';
-import { serveHttp } from '../../test/support/loopback-server.ts';
-import { diskBlobStore } from './adapters/blob-store.ts';
-import { readSavedDataset, saveDataset } from './output/saved-dataset.ts';
-import { readSavedJob, requireSameJob, writeSavedJob } from './output/saved-job.ts';
-import { prepareAgain } from './prepare-again.ts';
-import type { ResumeOptions } from './resumed-dataset.ts';
+} from '../../../test/support/fixtures/tiny-texts.ts';
+import { serveHttp } from '../../../test/support/loopback-server.ts';
+import { readSavedDataset, saveDataset } from '../output/saved-dataset.ts';
+import { aStoredRun } from '../testing/stored-run.ts';
 
-/** Prepares a job and stores what a stopped run leaves in its output folder. */
-async function stoppedRun(folder: string, spec: Fields = {}, more: Partial<PrepareOptions> = {}) {
-  const out = path.join(folder, 'out');
-  const text = { jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir: folder };
-  const options = { ...text, out, cacheDirectory: path.join(folder, 'cache'), hasTensorflow: true, ...more };
-  const begun = await prepareJob(options);
-  await writeSavedJob(out, text, begun);
-  await saveDataset(out, begun);
-  await diskBlobStore(resultFiles(out).blobs).put(writeManifest(begun.manifest));
-  const resume = async (changes: Partial<ResumeOptions> = {}): Promise<PreparedJob> => {
-    const saved = await readSavedJob(out);
-    const again = await prepareAgain({ ...options, ...changes }, saved);
-    requireSameJob(saved, again);
-    return again;
-  };
-  return { begun, resume, out, options };
-}
+const stoppedRun = (folder: string, spec: Fields = {}, more: Partial<PrepareOptions> = {}) =>
+  aStoredRun(folder, aTinyJob({ spec }), more);
 
 async function imageFolder(context: TestContext): Promise<string> {
   const folder = await temporaryFolder(context);
@@ -78,7 +60,7 @@ test('a run resumes although the dataset can no longer be listed', async (contex
   assert.deepEqual(bytesOf(await resume()), bytesOf(begun));
 });
 
-test('a run from an older version resumes with the original samples after new images are added', async (context) => {
+test('a run without a dataset summary resumes with the original samples after new images are added', async (context) => {
   const folder = await imageFolder(context);
   const { begun, resume, out } = await stoppedRun(folder);
   await rm(resultFiles(out).dataset, { recursive: true });
@@ -96,10 +78,15 @@ test('resuming fails with the file name if a sample was modified or deleted', as
   await assert.rejects(resume(), { code: 'OutputConflict', message: /square\/003\.png is missing/ });
 });
 
-test("resuming fails if the job's data settings have changed", async (context) => {
-  const { resume } = await stoppedRun(await imageFolder(context));
-  const jobText = aTinyJob({ spec: { data: { ignore: ['**/000.png'] } } });
-  await assert.rejects(resume({ jobText }), { code: 'OutputConflict' });
+test('without its samples, a run can only be finished, and the error says so', async (context) => {
+  const folder = await imageFolder(context);
+  const { begun, resume } = await stoppedRun(folder);
+  assert.equal((await resume({ finish: true })).plan.lacksSamples, undefined);
+  await rm(path.join(folder, 'images'), { recursive: true });
+  await assert.rejects(resume(), { code: 'SourceNotFound', message: /--finish still exports/ });
+  const again = await resume({ finish: true });
+  assert.match(again.plan.lacksSamples ?? '', /images/);
+  assert.deepEqual(bytesOf(again), bytesOf(begun));
 });
 
 const line = (fields: object): string => `\n${JSON.stringify(fields)}\n`;

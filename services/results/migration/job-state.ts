@@ -1,5 +1,4 @@
-// Converts job states and checkpoints that earlier releases stored into the current format. No other file of the
-// coordinator knows their field names.
+// Converts job states and checkpoints that earlier releases stored into the current format.
 
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
@@ -7,12 +6,14 @@ import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 type Stored = Readonly<Record<string, unknown>>;
 type Convert = (stored: Stored) => Stored;
 
-/** Converts a job state of version 8, 9 or 10. */
+/** Converts a job state of version 8 to 11. */
 export function migrateState(stored: Stored): Stored {
   const names = { reign: 'coordinatorId', openPlan: 'syncPoint', plansIssued: 'syncPointsIssued' };
-  return converted(renamed(migrateSchedule(stored), names), {
+  // Up to release 0.6.0, a fault lacks the fields by which it is counted.
+  const faults = (stored.faults as readonly Stored[] | undefined)?.filter((fault) => 'checkpointStep' in fault);
+  return converted(renamed(migrateSchedule({ ...stored, ...(faults && { faults }) }), names), {
     plan: migratePlan,
-    engine: (engine) => converted(engine, { engineClass: migrateEngineClass }),
+    engine: migrateEngine,
     syncPoint: withKind('snapshot', 'checkpoint'),
     directive: (directive) => converted(directive, { work: migrateWork }),
     preparation: migrateWork,
@@ -20,10 +21,11 @@ export function migrateState(stored: Stored): Stored {
   });
 }
 
-/** Converts a checkpoint file of version 1 or 2. */
+/** Converts a checkpoint file of version 1 to 3. */
 export function migrateCheckpointFile(file: Stored): Stored {
   return converted(renamed(file, { snapshot: 'checkpoint' }), {
-    checkpoint: (checkpoint) => converted(checkpoint, { sums: migrateSums, schedule: migrateSchedule }),
+    checkpoint: (checkpoint) =>
+      converted(checkpoint, { sums: migrateSums, schedule: migrateSchedule, engine: migrateEngine }),
   });
 }
 
@@ -35,16 +37,29 @@ export function migrateSchedule(stored: Stored): Stored {
 /** Up to version 9, a plan lists the names of the classes and their samples. */
 function migratePlan({ classSamples: _, ...stored }: Stored): Stored {
   const { classes } = stored;
-  const plan = { ...stored, classes: Array.isArray(classes) ? classes.length : classes };
+  const plan = {
+    release: '',
+    task: 'imageClassification',
+    ...stored,
+    classes: Array.isArray(classes) ? classes.length : classes,
+  };
   return converted(renamed(plan, { handOverBytes: 'transferPartBytes' }), {
     artifacts: (artifacts) => renamed(artifacts, { oldGraph: 'previousGraph' }),
   });
 }
 
-/** An older engine class names the addon that called TensorFlow, and no GPU. */
+/** Release 0.2.0 had no check of the math functions and sample decoders. */
+function migrateEngine(stored: Stored): Stored {
+  return converted({ release: '', runtimeDigest: '', ...stored }, { engineClass: migrateEngineClass });
+}
+
+/**
+ * The first engine classes name the addon that called TensorFlow, and no GPU. Up to release 0.6.0, that of a GPU has the
+ * features of its host's CPU.
+ */
 function migrateEngineClass(stored: Stored): Stored {
   const version = String(stored.version).replace(/^tfjs-node (\S+), (tensorflow \S+),/, '$2, tfjs $1,');
-  return { gpu: '', ...stored, version };
+  return { gpu: '', ...stored, version, ...(stored.gpu ? { cpuFeatures: '' } : {}) };
 }
 
 function migrateWork(stored: Stored): Stored {
@@ -77,4 +92,13 @@ function converted(stored: Stored, fields: Readonly<Record<string, Convert>>): S
     ...stored,
     ...Object.fromEntries(changes.map(([name, convert]) => [name, convert(stored[name] as Stored)])),
   };
+}
+
+/** Up to release 0.5.0, a checkpoint does not have its engine. The event of a ready trainer has a part of it. */
+export function loggedEngine<Class extends object>(ready: {
+  readonly engineClass: Class;
+  readonly probeDigest: string;
+}) {
+  const engineClass = migrateEngineClass(ready.engineClass as Stored) as Class;
+  return { engineClass, probeDigest: ready.probeDigest, stageProbeDigests: [], runtimeDigest: '', release: '' };
 }

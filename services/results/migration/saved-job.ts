@@ -1,0 +1,25 @@
+// Converts the saved job (`.thaw/given-job.json`) of version 1, which releases up to 0.7.0 wrote.
+
+import type { Graph } from '@thaw/graph/graph.ts';
+
+interface Version1 {
+  readonly resolved: { readonly retention?: object };
+  /** The version of the default rules, which was 1 before it was recorded. */
+  readonly defaults?: number;
+}
+
+type BlobSearch = (prefix: string) => AsyncIterable<{ readonly digest: string; readonly bytes: Uint8Array }>;
+
+export async function migrateSavedJob(stored: object, blobsStartingWith: BlobSearch): Promise<object> {
+  const { defaults = 1, ...saved } = stored as Version1;
+  const digests: { graphDigest?: string; previousGraphDigest?: string } = {};
+  for (const prefix of ['{"adapters":', '{"input":']) {
+    for await (const { digest, bytes } of blobsStartingWith(prefix)) {
+      const { output } = JSON.parse(new TextDecoder().decode(bytes)) as Graph;
+      const isPrevious = saved.resolved.retention !== undefined && !output.startsWith('head/');
+      digests[isPrevious ? 'previousGraphDigest' : 'graphDigest'] = digest;
+    }
+  }
+  // Release 0.7.0 can finish the runs of all earlier ones. Up to 0.2.0, some models were read differently.
+  return { ...saved, ...digests, release: '0.7.0', ...(defaults <= 2 && { hasOtherModelReader: true }) };
+}
