@@ -9,6 +9,7 @@ import { repositoryRoot } from '../services/setup/locations.mjs';
 import { brokenLinks, misnumbered, variablesInCode, variablesInDocs } from './tidy/documented.ts';
 import { circularFolders, circularImports } from './tidy/import-cycles.ts';
 import { parseRepository, parseTexts, type Source } from './tidy/parse-sources.ts';
+import { releaseNames } from './tidy/release-names.ts';
 import { changesSinceRelease, lastRelease } from './tidy/release-rules.ts';
 import {
   deadFiles,
@@ -65,6 +66,12 @@ const rules: readonly Rule[] = [
       'services/common/b/two.ts': "import type { A } from '../a/two.ts';",
     },
     expected: /^a → b → a$/,
+  },
+  {
+    name: 'only the migration names earlier releases',
+    check: releaseNames,
+    broken: { 'services/cli/a.ts': "// Absent in 0.6.0.\n'0.0.0.0';", 'services/results/migration/a.ts': '// 0.6.0' },
+    expected: /^services\/cli\/a\.ts:1: "0\.6\.0" belongs in services\/results\/migration$/,
   },
   {
     name: 'only objectives compare label kinds',

@@ -10,7 +10,7 @@ import {
 import type { DashboardBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
 import { taskNames } from '@thaw/common/task-names.ts';
 import { type Bottleneck, operations, type Resource, workingOperations } from '@thaw/results/outlook.ts';
-import { isTerminalPhase, phases } from '@thaw/results/phase.ts';
+import { isTerminalPhase } from '@thaw/results/phase.ts';
 import { metricRules, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { inState, jobMetric, lastScraped, latest, rate } from './job-queries.ts';
 import {
@@ -43,15 +43,11 @@ const isRunning = `(${operation(...runningOperations)} or ${inState(...unreporte
 
 export const stateLabel = (state: string): string =>
   state === 'Complete' ? 'Succeeded' : state.replace(/For([A-Z])/, (_, first) => ` for ${first.toLowerCase()}`);
-/** Starts with the phases, which are all that the coordinator of an earlier release reports. */
-const stateLabels = [
-  ...new Set([...phases, ...operations, ...stopped, ...unreported, 'Not reporting'].map(stateLabel)),
-];
+const stateLabels = [...new Set([...operations, ...stopped, ...unreported, 'Not reporting'].map(stateLabel))];
 const coded = (state: string, query: string): string => `${stateLabels.indexOf(stateLabel(state))} * ${query}`;
 const state = [
   ...stopped.map((one) => coded(one, inState(one))),
   ...operations.map((one) => coded(one, operation(one))),
-  current('thaw_coordinator_phase'),
   ...unreported.map((one) => coded(one, inState(one))),
   coded('Not reporting', 'vector(1)'),
 ].join(' or ');
@@ -261,8 +257,7 @@ function curve(options: PanelOptions, label: string, query: string) {
 }
 
 const lossOf = (set: string): string => `max(${jobMetric('thaw_coordinator_metric', `, set="${set}", metric="loss"`)})`;
-/** A job of an earlier release has no smoothed loss. */
-const trainingLoss = `(${lossOf('smoothed')} or ${lossOf('train')})`;
+const trainingLoss = lossOf('smoothed');
 const validated = jobMetric('thaw_coordinator_metric', `, set=~"validation|subset", metric=~"${mainMetrics}"`);
 
 const curves = [

@@ -58,8 +58,6 @@ function jobVariable(name: string, title: string, label: string, matcher: string
   const ofOperator = seen(`thaw_operator_job_info{${matcher && `finetunejob_${matcher}`}}`);
   const jobs = [
     seen(`thaw_coordinator_operation_info{${matcher}}`),
-    // A job that an earlier release started has no operation.
-    seen(`thaw_coordinator_phase{${matcher}}`),
     `label_replace(${ofOperator}, "namespace", "$1", "finetunejob_namespace", "(.*)")`,
   ];
   return labelVariable(name, title, `query_result(max by (${label}) (${jobs.join(' or ')}))`).regex(

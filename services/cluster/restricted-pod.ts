@@ -59,11 +59,11 @@ export function workspaceLabel(claim: string): Readonly<Record<string, string>> 
  * a workspace goes there, if there is room.
  */
 export function workspaceAffinity(claim: string) {
-  const near = (weight: number, matchLabels: Readonly<Record<string, string>>) => ({
-    weight,
-    podAffinityTerm: { labelSelector: { matchLabels }, topologyKey: 'kubernetes.io/hostname' },
-  });
-  // Coordinators created by an older operator mount their workspace without having its label.
-  const terms = [near(100, workspaceLabel(claim)), near(1, { [labels.role]: 'coordinator' })];
+  const terms = [
+    {
+      weight: 100,
+      podAffinityTerm: { labelSelector: { matchLabels: workspaceLabel(claim) }, topologyKey: 'kubernetes.io/hostname' },
+    },
+  ];
   return { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: terms } };
 }

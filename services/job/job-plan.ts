@@ -25,8 +25,8 @@ export interface JobPlan extends BadSampleLimit {
   readonly dataDigest: string;
   /** Number of shards, called V elsewhere. */
   readonly shards: number;
-  /** The job's task; absent in plans of 0.1.0, which were all for image classification. */
-  readonly task?: TaskName;
+  /** The job's task. */
+  readonly task: TaskName;
   /**
    * Number of classes, or 1 for regression. The names are in the manifest, because the stored state must stay small.
    */
@@ -46,7 +46,7 @@ export interface JobPlan extends BadSampleLimit {
   readonly startsEarly?: true;
   /** Set if no trainer may be idle, even if a stage would be faster on fewer. */
   readonly usesAllTrainers?: true;
-  /** The number of chunks of the extraction pass. A plan of an earlier release has none, and skips the pass. */
+  /** The number of chunks of the extraction pass. Without any, the pass is skipped. */
   readonly chunks?: number;
   /** The number of test samples that the pass reads, if it leaves out most of them. */
   readonly checkedTestSamples?: number;
@@ -55,24 +55,24 @@ export interface JobPlan extends BadSampleLimit {
   /** Set once the estimates are those of the model that the head search has chosen. */
   readonly isReplanned?: true;
   readonly stages: readonly StagePlan[];
-  /** Each stage's estimated training time on 1, 2, … trainers. Absent in CPU jobs and older plans. */
+  /** Each stage's estimated training time on 1, 2, … trainers. Absent in CPU jobs. */
   readonly stageSeconds?: readonly (readonly number[])[];
-  /** For each stage, the GPU memory that caches must leave to training. Absent in CPU jobs and older plans. */
+  /** For each stage, the GPU memory that caches must leave to training. Absent in CPU jobs. */
   readonly stageGpuBytes?: readonly number[];
   readonly samples: PerSplit<number>;
   /** The windows of long videos; absent if the model processes whole samples. */
   readonly windows?: WindowCounts;
-  /** Basis of the remaining-time estimate; absent for GPUs and engines of unknown speed, and in older plans. */
+  /** Basis of the remaining-time estimate; absent for GPUs and engines of unknown speed. */
   readonly usualTimes?: EstimatedTimes;
   /** Takes the place of `usualTimes` in a running job on GPUs or on another engine. Measurements calibrate it. */
   readonly engineTimes?: EstimatedTimes;
-  /** Number of samples in each class, for the event log; absent in plans made before they were counted. */
+  /** Number of samples in each class, for the event log; absent without classes. */
   readonly classSizes?: ClassSizes;
   /** Number of fixed partitions into which each split is divided for evaluation (data/evaluation-parts.ts). */
   readonly parts: { readonly validation: number; readonly test: number; readonly retention?: number };
   /** Number of listed samples that are left out because their files are missing; absent when there are none. */
   readonly missingSamples?: number;
-  /** How the dataset was read; absent for a run that an earlier version started. */
+  /** How the dataset was read. */
   readonly reading?: DataReading;
   /** Which weights are exported: those of the last stage's best epoch, or the final ones. */
   readonly weights: 'best' | 'last';
@@ -169,7 +169,7 @@ export interface EstimatedTimes {
     readonly passSeconds: number;
     /** One shard's part of a step. */
     readonly shardSeconds: number;
-    /** One validation from cached features. Absent in older plans, like the optional fields below. */
+    /** One validation from cached features. */
     readonly validationSeconds?: number;
   }[];
   readonly testSeconds: number;
@@ -182,7 +182,7 @@ export interface EstimatedTimes {
   /** The host's time for each shard of a step, which does not depend on the speed of matrix multiplications. */
   readonly shardOverheadSeconds?: number;
   readonly exportSeconds?: number;
-  /** The determinism check before training; absent in older plans. */
+  /** The determinism check before training. */
   readonly probeSeconds?: number;
 }
 

@@ -19,7 +19,7 @@ export interface EpochMetrics {
   readonly accuracy?: number;
   readonly learningRate: number;
   readonly seconds: number;
-  /** Seconds per step phase; null in logs from older versions. */
+  /** Seconds per step phase; null if the log lacks them. */
   readonly parts: StepParts | null;
   /** Bytes of gradients all-reduced in the epoch; null if the log does not record them. */
   readonly reducedBytes: number | null;

@@ -20,9 +20,9 @@ export function trainersExpected({ trainersWanted, guests }: JobStatus__Output):
   return trainersWanted + guests;
 }
 
-/** Whether the job takes training steps. A coordinator of 0.3.0 sends no outlook. */
+/** Whether the job takes training steps. */
 export function isStepping({ outlook }: Pick<JobProgress__Output, 'outlook'>): boolean {
-  return !outlook || (outlook.action === 'trained' && outlook.operation !== 'Starting');
+  return outlook?.action === 'trained' && outlook.operation !== 'Starting';
 }
 
 /** Whether the stage, epoch and step describe what the job is doing. */

@@ -63,7 +63,7 @@ export type LogEntry =
       readonly trainers: number;
       readonly shards: number;
       readonly stages: readonly string[];
-      /** The sizes of the classes; absent in events of earlier versions. */
+      /** The sizes of the classes, if the log has it. */
       readonly classes?: ClassSizes;
       readonly reading?: DataReading;
       /** A sentence on the time that unfreezing takes, and how to skip it. */
@@ -106,10 +106,8 @@ export type LogEntry =
       readonly trainer: string;
       readonly engineClass: EngineClass__Output;
       readonly probeDigest: string;
-      /** Only in logs up to 0.3.0: the trainer joined during training, and had to compute its own features. */
-      readonly computesApart?: true;
     }
-  /** The run continues from this step on an engine with different results, because the user allowed it. */
+  /** The run continues from this step on an engine with different results, after an upgrade or on request. */
   | { readonly kind: 'engineChanged'; readonly step: number; readonly reason: string }
   /** The feature cache could not write or read rows. Only the first problem of a stage is logged. */
   | { readonly kind: 'cacheProblem'; readonly trainer: string; readonly message: string }
@@ -154,7 +152,7 @@ export type LogEntry =
       readonly name: string;
       readonly epochsMax: number;
       readonly stepsMax: number;
-      /** The validation metric that decides which epoch is best; absent in events of earlier versions. */
+      /** The validation metric that decides which epoch is best, if the log has it. */
       readonly metric?: string;
       /** The number of training samples. Set for a head stage on a part of the data, and for `full-head`. */
       readonly trainSamples?: number;

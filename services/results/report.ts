@@ -34,7 +34,7 @@ import type { ActivitySeconds } from './activities.ts';
 export interface Report {
   /** The version of this format. */
   readonly version: 1;
-  /** The `thaw --version` of the build that finished the run; absent before 0.3.0. */
+  /** The `thaw --version` of the build that finished the run, if it recorded that. */
   readonly thawVersion?: string;
   /** The job's task; absent in the oldest reports, which are all of image classification. */
   readonly task?: TaskName;
@@ -68,7 +68,7 @@ export interface Report {
   readonly compilation?: CompileChoice;
   /** Warnings shown before training, one sentence each; absent if there were none. */
   readonly warnings?: readonly string[];
-  /** How the dataset was read; absent for a run that an earlier version started. */
+  /** How the dataset was read, if the run recorded that. */
   readonly reading?: DataReading;
   /** The job's `data.ignore`, which also applies to `thaw evaluate`. */
   readonly ignore?: readonly string[];

@@ -183,8 +183,8 @@ function extraSamplesText({ source, others, otherExample }: Uploaded): string {
 const notUploaded: ErrorCode = 'NotUploaded';
 
 /**
- * Wakes a job that is waiting for its files. A waiting coordinator polls the hub infrequently (older versions up to
- * five minutes apart), so after an upload this deletes its pod. The replacement starts immediately. Returns whether a
+ * Wakes a job that is waiting for its files. A waiting coordinator polls the hub infrequently, so
+ * after an upload this deletes its pod. The replacement starts immediately. Returns whether a
  * waiting job was woken. Without permission to delete pods, the job starts at its next poll.
  */
 export async function wakeJob(named: ObjectRef): Promise<boolean> {

@@ -17,16 +17,6 @@ export function learningMetrics(registry: Registry, coordinator: Coordinator): v
   });
   stageMetrics(registry, coordinator);
   const gauge = callbackGauges(registry);
-  const legacyGauges = [
-    ['train_loss', 'train', 'loss', 'Training loss of the last step or epoch.'],
-    ['train_accuracy', 'train', 'accuracy', 'Training accuracy, 0..1.'],
-    ['validation_loss', 'validation', 'loss', 'Validation loss of the last evaluated epoch.'],
-    ['validation_accuracy', 'validation', 'accuracy', 'Validation accuracy of the last evaluated epoch, 0..1.'],
-    ['test_accuracy', 'test', 'accuracy', 'Test accuracy of the selected weights, 0..1.'],
-  ] as const;
-  for (const [name, set, metric, help] of legacyGauges) {
-    gauge(`thaw_coordinator_${name}`, help, () => coordinator.metrics()[set][metric] ?? null);
-  }
   gauge('thaw_coordinator_learning_rate', 'Learning rate of the last step or epoch. Absent before training.', () => {
     const isKnown = coordinator.metrics().train.loss !== undefined;
     return isKnown ? (coordinator.status().progress?.learningRate ?? null) : null;

@@ -54,7 +54,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
   return {
     version: 1,
     thawVersion: version,
-    task: plan.task ?? 'imageClassification',
+    task: plan.task,
     name: plan.name,
     uid: state.uid,
     jobDigest: plan.jobDigest,
@@ -169,7 +169,7 @@ function testReport(state: JobState, facts: ReportFacts): TestReport {
 export function testedFold({ plan, pending }: JobState, names: readonly string[]): TestedFold {
   const { objective: _objective, ...model } = evaluatedModel(plan, 'test');
   invariant(pending.testSums !== null, 'the test set was evaluated');
-  const { task = 'imageClassification' } = plan;
+  const { task } = plan;
   const { jackknife: _jackknife, ...sums } = pending.testSums;
   return { version: testedFoldVersion, task, names, ...model, sums: { ...sums, kept: {} } };
 }

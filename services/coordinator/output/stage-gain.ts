@@ -7,7 +7,7 @@ import type { JobState } from '../core/state/state.ts';
 
 /** Returns null until the stage has a validated epoch. */
 export function stageGain({ plan, stages }: JobState, stage: StageRecord): StageGain | null {
-  const { metrics } = objectiveOf(plan.task ?? 'imageClassification');
+  const { metrics } = objectiveOf(plan.task);
   const candidates = [...plan.stages.map(({ metric }) => metric), ...Object.keys(metrics)];
   const metric = candidates.find((name) => name !== 'loss') ?? 'loss';
   const value = bestValue(stage, metric);

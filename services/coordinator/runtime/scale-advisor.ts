@@ -222,7 +222,7 @@ function runningStage({ state, train, beats, now }: Observed, tried: RunningStag
   const left = plan.steps - (reachedStep(beats) - train.stageFirstStep + 1);
   return {
     name,
-    task: state.plan.task ?? 'imageClassification',
+    task: state.plan.task,
     shards: stageShards(state.plan, plan),
     stepsPerEpoch,
     exchangesPerStep: exchangesPerStep(stepsPerEpoch, localStepsOf(plan)),

@@ -44,6 +44,7 @@ export function aPlan(changes: Partial<JobPlan> = {}): JobPlan {
   return {
     name: 'digits',
     release: '1.2.3',
+    task: 'imageClassification',
     jobDigest: `sha256:${'1'.repeat(64)}`,
     artifacts: {
       job: `sha256:${'2'.repeat(64)}`,

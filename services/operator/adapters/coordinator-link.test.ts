@@ -43,3 +43,9 @@ it('the operator stops reporting a job as waiting for data once its coordinator 
   await once(news, 'changed');
   assert.deepEqual(link.facts(), { reported: null, isReachable: false });
 });
+
+it('a coordinator whose status lacks required fields fails its job, with the way to continue it', async (context) => {
+  const { link } = await hungUpAfter(context, { state: 'Training', trainerNeeds: { scratchBytes: 1 } });
+  const { state, message } = link.facts().reported ?? {};
+  assert.deepEqual([state, /apply it again/.test(message ?? '')], ['Failed', true]);
+});

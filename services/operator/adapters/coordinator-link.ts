@@ -7,6 +7,7 @@ import type { Certificates } from '@thaw/common/certificates/read-certificates.t
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
+import { outdatedCoordinator } from '@thaw/results/migration/coordinator-status.ts';
 import { isTerminalPhase } from '@thaw/results/phase.ts';
 import type { CoordinatorFacts, CoordinatorStatus, Problem } from '../core/facts.ts';
 import type { CoordinatorRequest } from '../core/wanted-pods.ts';
@@ -49,7 +50,8 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
       const { state, reason, message } = status;
       isReachable = state !== waitingState;
       waitsFor = isReachable ? null : { reason, message };
-      if (isReachable) reported = coordinatorStatusOf(status);
+      if (isReachable)
+        reported = { ...coordinatorStatusOf(status), ...(!isTerminalPhase(state) && outdatedCoordinator(status)) };
       changed();
     });
     opened.on('error', () => undefined); // a 'status' event follows
@@ -93,8 +95,7 @@ function coordinatorStatusOf(status: JobStatus__Output): CoordinatorStatus {
     message,
     trainersReady,
     trainersWanted,
-    // A 0.1.0 coordinator reports only trainersWanted.
-    trainersAsked: trainersAsked || trainersWanted,
+    trainersAsked,
     trainersMax: trainersMax || Number.POSITIVE_INFINITY,
     advice,
     slowExchange,

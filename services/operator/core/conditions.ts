@@ -3,7 +3,6 @@
 
 import { type Condition, type ConditionType, conditionOf, type WithConditions } from '@thaw/cluster/fine-tune-job.ts';
 import { annotations, type PodRole } from '@thaw/cluster/names.ts';
-import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { idleText, slowExchangeText } from '@thaw/results/advice-text.ts';
 import { bucketWaitReason } from '@thaw/results/describe-phase.ts';
 import {
@@ -97,7 +96,7 @@ function running(facts: Facts, outcome: Outcome | null): ConditionState {
     );
   }
   if (facts.isForeign) {
-    const cause = "the job's credentials were issued by an earlier version or another operator";
+    const cause = "the job's credentials were not issued with this operator's master key";
     return falseCondition('NewCredentials', `${cause}; training resumes from a checkpoint in new pods`);
   }
   const broker = problemOf(facts, 'broker');
@@ -235,15 +234,14 @@ function replaced(facts: Facts): Problem | null {
   return { reason, message: `${last.name} had to be replaced: ${message}` };
 }
 
-/** Why a role has no working pod. Older coordinators restart to poll for uploaded data. */
+/** Why a role has no working pod. */
 function problemOf(facts: Facts, role: PodRole): Problem | null {
   const refusal = facts.deployments.get(role)?.refusal ?? null;
   if (refusal) return refusal;
   const mismatch = role === 'trainer' && engineMismatch(facts);
   if (mismatch) return mismatch;
   const living = podsOf(facts, role).find(
-    ({ isReady, isRunning, problem }) =>
-      !isReady && problem !== null && (!isRunning || problem.reason === ('NotUploaded' satisfies ErrorCode)),
+    ({ isReady, isRunning, problem }) => !isReady && problem !== null && !isRunning,
   );
   const pod = living ?? recentlyLostPod(facts, role);
   return pod?.problem ? { ...pod.problem, message: `${pod.name}: ${pod.problem.message}` } : null;

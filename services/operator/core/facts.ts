@@ -138,7 +138,6 @@ export interface CoordinatorProgress {
   readonly phase: string;
   /** Share of the phase that is done, 0 to 1; 0 if it is not counted. */
   readonly phaseRatio: number;
-  /** Absent for a coordinator of 0.3.0. */
   readonly outlook?: JobOutlook__Output;
   readonly stageName: string;
   readonly epochInStage: number;

@@ -57,15 +57,6 @@ describe('a starting job', () => {
     assert.equal(blocked({ says: { state: 'Gathering', trainersReady: 0 } }), 'False Gathering');
   });
 
-  it('shows a missing dataset upload as the reason while its coordinator keeps restarting', () => {
-    const again = (reason: string): string => {
-      const pod = aPod('coordinator', { isReady: false, restarts: 2, problem: { reason, message: 'why' } });
-      return condition(reconcile(someFacts({ says: null, pods: [aPod('broker'), pod] })).status, 'Running');
-    };
-    assert.equal(again('NotUploaded'), 'False NotUploaded');
-    assert.equal(again('BrokerLost'), 'False Preparing');
-  });
-
   it('fails on a permanent coordinator error, but not on a transient one', () => {
     const ended = (reason: string): string => {
       const pod = aPod('coordinator', { isReady: false, isRunning: false, problem: { reason, message: 'why' } });

@@ -132,13 +132,13 @@ function diskCapacity(own: Container, admitted: Container | undefined, isAutopil
 function withinDisk(needs: TrainerNeeds__Output, bytes: number): TrainerNeeds__Output {
   if (needs.scratchBytes <= bytes) return needs;
   const cacheBytes = cacheRoom(needs, wholeMebibytes(bytes));
-  const otherBytes = needs.cacheBytes === undefined ? cacheBytes : needs.scratchBytes - needs.cacheBytes;
+  const otherBytes = needs.scratchBytes - (needs.cacheBytes ?? 0);
   return { ...needs, scratchBytes: otherBytes + cacheBytes, cacheBytes };
 }
 
-/** The part of `bytes` that weights and downloads leave to the cache. A coordinator of 0.3.0 does not report theirs. */
-function cacheRoom({ scratchBytes, cacheBytes }: TrainerNeeds__Output, bytes: number): number {
-  return cacheBytes === undefined ? bytes * diskShare : Math.max(0, bytes - (scratchBytes - cacheBytes));
+/** The part of `bytes` that weights and downloads leave to the cache. */
+function cacheRoom({ scratchBytes, cacheBytes = 0 }: TrainerNeeds__Output, bytes: number): number {
+  return Math.max(0, bytes - (scratchBytes - cacheBytes));
 }
 
 /** Lowers the disk budget to the room below the container's limit, at which the kubelet evicts the pod. */

@@ -1,5 +1,5 @@
-// Takes over jobs with foreign credentials, which come from an earlier version, another operator or a deleted master
-// key. Annotations on a job's Deployments record its owner, so that two operators that accidentally serve the same
+// Takes over jobs with foreign credentials, which come from another operator or a deleted master key.
+// Annotations on a job's Deployments record its owner, so that two operators that accidentally serve the same
 // namespace do not fight over it.
 
 import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';

@@ -21,7 +21,7 @@ export interface Member {
   /** Identifies one process lifetime: 64 random bits in hex, generated at startup. */
   readonly incarnation: string;
   readonly name: string;
-  /** The member's node; absent for trainers of older releases. */
+  /** The member's node, if it has reported one. */
   readonly node?: string | undefined;
 }
 

@@ -157,7 +157,7 @@ async function end(): Promise<void> {
 
 async function trials(): Promise<void> {
   await apply(sweep, namespace);
-  await untilFound('thaw_coordinator_validation_loss{finetunejob=~"rates-.*"}');
+  await untilFound('thaw_coordinator_metric{set="validation", metric="loss", finetunejob=~"rates-.*"}');
   const { seen, to } = await aroundScrape(readSweep);
   const running = ({ status }: FineTuneSweep) => status?.trials.filter(({ state }) => state === 'running').length ?? 0;
   await note('sweep', '', { 'sweep/Running trials': spanOf(seen, running), 'sweep/Failed': 0 }, to);

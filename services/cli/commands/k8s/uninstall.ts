@@ -46,8 +46,7 @@ async function uninstall(world: World, options: UninstallOptions): Promise<void>
     await removeCrd(kubectl, ofCluster, options);
     return print(`removed the FineTuneJob CRD; job outputs remain in their PersistentVolumeClaims\n${listClaimsHint}`);
   }
-  const named = [...ofOperator, ...ofOperator.flatMap(legacyBinding)];
-  const installed = (await getLiveObjects(kubectl, named)).filter((object) => isOwn(object, ofOperator));
+  const installed = (await getLiveObjects(kubectl, ofOperator)).filter((object) => isOwn(object, ofOperator));
   const operators = installed.filter(isOperator);
   const served = namespacesManagedBy(installed, ofOperator);
   const others = ofCluster.length === 0 ? [] : await otherOperators(kubectl, operators);
@@ -64,12 +63,6 @@ async function uninstall(world: World, options: UninstallOptions): Promise<void>
   const remainingJobs = options.jobs || kinds.length === 0 || ofCluster.length === 0 ? [] : await listJobs(kubectl);
   const jobs = remainingJobs.length === 0 ? '' : ` and kept ${plural(remainingJobs.length, 'FineTuneJob')}`;
   print(`removed the operator${jobs}; job outputs remain in their PersistentVolumeClaims\n${listClaimsHint}`);
-}
-
-/** Returns the operator's binding under its Thaw 0.1.0 name, which all operators shared. */
-function legacyBinding(object: ClusterObject): readonly ClusterObject[] {
-  if (object.kind !== 'ClusterRoleBinding' || !object.metadata.name.startsWith(`${managerName}-`)) return [];
-  return [{ ...object, metadata: { ...object.metadata, name: managerName } }];
 }
 
 /** The leader election Lease. If left behind, it would block the next operator for 30 seconds. */

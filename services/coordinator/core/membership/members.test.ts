@@ -82,7 +82,6 @@ describe('a joining trainer', () => {
     play.dispatch({ kind: 'ready', from: incarnationOf(7), ready: aReady() });
     assert.deepEqual([play.state.phase, play.state.reason], ['Gathering', '1 of 2 trainers ready']);
     assert.deepEqual(membersOf(play.join(1, 1)), [0, 1, 7]);
-    assert.ok(logged(play, 'trainerReady').every((entry) => !('computesApart' in entry)));
   });
 });
 
@@ -155,7 +154,6 @@ it('a trainer that joins a running job has its metrics port recorded', () => {
   const play = training(1);
   play.dispatch({ kind: 'scale', replicas: 2 });
   assert.equal(play.join(1, 5).state.members[1]?.metricsPort, 9000);
-  assert.ok(logged(play, 'trainerReady').every((entry) => !('computesApart' in entry)));
 });
 
 it("a trainer's failure record omits the stage, step or tensor if the trainer did not report it", () => {

@@ -63,7 +63,7 @@ export interface Steps {
   readonly overlapsSteps?: boolean | undefined;
   /** Measured seconds per step for each trainer count that the stage has run with. */
   readonly tried: ReadonlyMap<number, number>;
-  /** The node of each current member; undefined for trainers of older releases. */
+  /** The node of each current member; undefined if it has reported none. */
   readonly nodes: readonly (string | undefined)[];
 }
 

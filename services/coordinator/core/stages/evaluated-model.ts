@@ -13,7 +13,7 @@ export interface EvaluatedModel extends OutputSpec {
 }
 
 export function evaluatedModel(plan: JobPlan, set: EvaluatedSplit): EvaluatedModel {
-  const { task = 'imageClassification', classes, scale = unscaled, retention } = plan;
+  const { task, classes, scale = unscaled, retention } = plan;
   if (set === 'retention') return { objective: classification, outputs: retention?.classes ?? 0, scale: unscaled };
   return { objective: objectiveOf(task), outputs: classes, scale };
 }

@@ -81,7 +81,7 @@ type Judged = Pick<Judgment, 'best' | 'plateau'>;
 
 /**
  * Replays this stage's rules on the epochs of a shorter stage. Returns null if the stage would have stopped at one of
- * them, or if an epoch record or its early stopping metric is missing, as it can be in entries from older versions.
+ * them, or if an epoch record or its early stopping metric is missing.
  */
 function replayEpochs(plan: StagePlan, trained: StageRecord, before: readonly StageRecord[]): Judged | null {
   const { epochs, epochsDone, steps, best } = trained;

@@ -102,7 +102,7 @@ export interface JobState {
   readonly stages: readonly StageRecord[];
   /** The newest stored state. Trainers hold the same one if its epoch is the cursor's. */
   readonly latestState: StoredState | null;
-  /** Incarnations of the members that have a copy of the current stage's best epoch. Absent in older states. */
+  /** Incarnations of the members that have a copy of the current stage's best epoch. */
   readonly bestHolders?: readonly string[];
   /** Set while the last stage is over but its final state is not stored, because the test comes first. */
   readonly storesAfterTest?: true;
@@ -149,9 +149,9 @@ export interface JobState {
   readonly hasSlowExchangeLogged?: true;
   /** The last stage in which the event log has warned of a problem of the feature cache. */
   readonly cacheProblemStage?: number;
-  /** Wall time by activity, over all runs of the job. The runtime sets it with each write. Absent in older states. */
+  /** Wall time by activity, over all runs of the job. The runtime sets it with each write. */
   readonly activitySeconds?: ActivitySeconds;
-  /** The runtime sets it with each write. Absent in older states. */
+  /** The runtime sets it with each write. */
   readonly progress?: StoredProgress;
   readonly eventSequence: number;
   /** Events that the event stream has not acknowledged yet. */
@@ -191,7 +191,7 @@ export interface Stopping {
 
 export interface Paused extends TrialProgress {
   readonly at: PausePoint;
-  /** The last evaluated epoch. Absent if there is none, and in states from older versions. */
+  /** The last evaluated epoch. Absent if there is none. */
   readonly lastEpoch?: EpochRecord;
 }
 
@@ -395,7 +395,7 @@ export interface Schedule extends Pick<JobState, 'cursor' | 'stages' | 'latestSt
 /** A training checkpoint. Job files, events and metric names call it `snapshot`. */
 export interface Checkpoint {
   readonly jobDigest: string;
-  /** For a job that has lost its stored state. Absent in checkpoints up to 0.5.0. */
+  /** For a job that has lost its stored state. */
   readonly engine?: JobEngine | null;
   readonly state: { readonly digest: Digest; readonly bytes: number };
   /** Last step that the state includes; `sums` covers its epoch up to this step. */

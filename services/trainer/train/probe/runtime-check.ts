@@ -1,6 +1,5 @@
 // The part of the determinism check for what an update of Node.js or a decoder can change outside the model's programs:
-// V8's math functions, and the file formats that the checked block lacks. It has its own digest, because stopped runs
-// of earlier releases recorded only that of the programs.
+// V8's math functions, and the file formats that the checked block lacks.
 
 import { createHash } from 'node:crypto';
 import path from 'node:path';

@@ -26,7 +26,7 @@ export function chartedRun({ stages, test }: PageData['report'], epochs: readonl
 
 type EpochColumn = Column<EpochMetrics>;
 
-/** Columns for the metrics of the job's task; logs of an older version of Thaw may lack some. */
+/** Columns for the metrics of the job's task; a stored log may lack some. */
 function metricColumns(epochs: readonly EpochMetrics[]): EpochColumn[] {
   const validationMetrics = namedMetricsIn(epochs.findLast(({ validation }) => validation)?.validation ?? {});
   const others = validationMetrics.filter(({ name, isOptional }) => name !== 'loss' && !isOptional);
