@@ -20,6 +20,12 @@ const preprocessing: PhaseStatus = {
   progress: { phase: '', phaseDone: 0, phaseTotal: 0, phaseRemainingSeconds: 0, outlook },
 };
 
+const during = (operation: string, action: string, phase: string, left = 0): PhaseStatus => ({
+  state: 'Training',
+  reason: 'validating on a subset',
+  progress: { phase, phaseDone: 3, phaseTotal: 9, phaseRemainingSeconds: left, outlook: { ...outlook, operation, action } },
+});
+
 const cases: readonly (readonly [PhaseStatus, string])[] = [
   [{ state: 'Preparing', reason: '', progress: null }, 'preparing'],
   [
@@ -27,6 +33,11 @@ const cases: readonly (readonly [PhaseStatus, string])[] = [
     'gathering trainers: 1 of 2 trainers ready',
   ],
   [preprocessing, 'making compact copies 420/1000'],
+  [during('Preprocessing', 'preprocessed', 'features'), 'making compact copies and features 3/9'],
+  [during('Searching', 'extracted', 'features'), 'head search: computing features 3/9'],
+  [during('Searching', 'scored', 'features'), 'head search: fitting probes 3/9'],
+  [during('Validating', 'validated', 'evaluate'), 'validating on a subset 3/9'],
+  [during('Training', 'trained', 'compute', 90), 'training, 1:30 left in the stage'],
   [training('features', 320, 2400), 'computing features 320/2400'],
   // A faster trainer's count may exceed the total, which is the slowest trainer's.
   [training('features', 2600, 2400), 'computing features 2400/2400'],

@@ -199,3 +199,14 @@ it('a rejected dry run is reported only until the trainers start', () => {
   assert.deepEqual([held.checksTrainers, reasonOf(held, 'TrainersBlocked')], [true, 'True QuotaExceeded']);
   assert.deepEqual([started.checksTrainers, reasonOf(started, 'TrainersBlocked')], [false, 'absent']);
 });
+
+for (const [operation, action, now] of [
+  ['Searching', 'extracted', 'search 25%'],
+  ['Searching', 'scored', 'probes 1/4'],
+  ['Validating', 'validated', 'validation 25%'],
+]) {
+  it(`kubectl shows "${now}" for the operation ${operation}`, () => {
+    const outlook = { operation, action, samplesDone: 1, samplesPlanned: 4 };
+    assert.equal(decided(done, { says: { progress: { metrics: {}, outlook } as never } }).status.progress?.now, now);
+  });
+}

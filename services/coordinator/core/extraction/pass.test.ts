@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aStage, incarnationOf, JobDriver } from '../../testing/builders.ts';
-import { membersOf } from '../../testing/driver-actions.ts';
+import { logged, membersOf } from '../../testing/driver-actions.ts';
 import { chunksFor } from '../membership/directive.ts';
 import { jobStatus } from '../progress/status.ts';
 
@@ -129,4 +129,15 @@ describe('feature extraction', () => {
       membersOf(report(gathered(2, { shards: 2, stageSeconds: [[10, 50]] }), 0, allChunks, { room }));
     assert.deepEqual(['job', 'stage', 'none'].map(membersAfter), [[0], [0], [0, 1]]);
   });
+});
+
+it('a pass that makes copies is shown as such, and its time is not part of the first epoch', () => {
+  const play = report(gathered(1), 0, [0, 1], { work: { makesCopies: true, chunks: 8 } });
+  const { progress } = statusOf(play);
+  assert.deepEqual([progress?.outlook?.operation, progress?.phaseDone], ['Preprocessing', (progress?.phaseTotal ?? 0) / 4]);
+  play.now += 1_800_000;
+  report(play, 0, allChunks).reportAll();
+  assertMatches(logged(play, 'featuresExtracted'), [{ madeCopies: true }]);
+  const [passSeconds, epochSeconds] = [logged(play, 'featuresExtracted'), logged(play, 'epochTrained')].map(([event]) => event?.seconds ?? Number.NaN);
+  assert.ok(Number(passSeconds) >= 1800 && Number(epochSeconds) < 60, `${passSeconds} and ${epochSeconds}`);
 });

@@ -207,3 +207,10 @@ it('the status shows the most recently measured accuracy drop on the previous ta
   while (play.state.cursor.step < 12) play.reportAll([10, 5]);
   assert.deepEqual(metricsBySplit(play.state, []).retention, { accuracy: 0.5, loss: 0.5, drop: 0.5 });
 });
+
+it('a validation counts its samples, and shows no training speed', () => {
+  const { state } = new JobDriver(aPlan()).gather(1).reportAll();
+  const beat = { step: 4, metrics: {}, phase: 'evaluate', done: 3, total: 10, samplesPerSecond: 50, revision: state.directive?.revision };
+  const { outlook, phaseDone, phaseTotal, samplesPerSecond } = received(state, [beat as unknown as Heartbeat__Output]);
+  assert.deepEqual([outlook?.operation, phaseDone, phaseTotal, samplesPerSecond], ['Validating', 3, state.plan.samples.validation, 0]);
+});
