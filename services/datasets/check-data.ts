@@ -112,7 +112,7 @@ export async function checkData(
     ...overLimit('listed', missing.length, samples),
     ...(segmentReport ? overLimit('moments', misplaced.length, segmentCount) : []),
   ];
-  const data = await indexFound(found, dataSpec, options).catch((thrown: unknown) => {
+  const data = await indexFound(found, dataSpec).catch((thrown: unknown) => {
     if (missing.length + misplaced.length === 0 || !(thrown instanceof ThawError))
       throw errorWithAddresses(withLikelyCauses(thrown, found));
     return thrown;

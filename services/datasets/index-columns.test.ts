@@ -29,7 +29,7 @@ test('label strings are converted to class indices or regression targets', () =>
       '/',
       labels.map((label, i) => ({ id: String(i), file: `/${i}`, label })),
     );
-  const reading = { classes: ['b', 'a'], parsesIndependently: false };
+  const reading = { classes: ['b', 'a'] };
   assert.equal(readLabels(column('a', 'b'), { ...reading, labels: 'classes' }).numberOf('a'), 1);
   assert.equal(readLabels(column('2,5', '3'), { ...reading, classes: [], labels: 'numbers' }).numberOf('2,5'), 2.5);
   assert.equal(readLabels(column('a'), { ...reading, labels: 'masks' }).numberOf('a'), 0);

@@ -96,11 +96,9 @@ test('files of a dataset too large to hash are identified by name, size and modi
   const { manifest, warnings } = await unread();
   assert.match(warnings.join(), /^20 files \(60 B\) .*duplicates/);
   assert.deepEqual([manifest.sets.train.contents, manifest.sets.train.stamps?.length], [undefined, 12]);
-  // A dataset exactly at the limit is hashed, and so is any dataset under the first data rules.
+  // A dataset exactly at the limit is hashed.
   const read = await indexDataset(spec, { ...directories, readBytesMax: 60 });
   assert.deepEqual([read.manifest.stampsDigest, read.warnings], [undefined, []]);
-  const byFirstRules = await indexDataset(spec, { ...directories, readBytesMax: 59, dataRules: 1 });
-  assert.deepEqual(byFirstRules.manifest.digest, read.manifest.digest);
   const later = new Date(Date.now() + 60_000);
   await utimes(path.join(folder, 'set/a/3.png'), later, later);
   const touched = (await unread()).manifest;
@@ -358,13 +356,11 @@ test('the error for a single-class dataset mentions the samples that were skippe
   });
 });
 
-test('a run resumed from an older release still skips image types added since, such as HEIC and JFIF', async (context) => {
+test('HEIC and JFIF files are images', async (context) => {
   const folder = await folderWith(context, { 'set/a/1.heic': '', 'set/a/2.jfif': '', 'set/a/3.png': '' });
-  const countBy = async (dataRules: 1 | 2 | 3): Promise<number> => {
-    const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
-    return (await findSamples({ source: 'file:set', split: byHash, of: imageModality }, directories)).listed.length;
-  };
-  assert.deepEqual([await countBy(1), await countBy(2), await countBy(3)], [1, 2, 3]);
+  const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
+  const { listed } = await findSamples({ source: 'file:set', split: byHash, of: imageModality }, directories);
+  assert.equal(listed.length, 3);
 });
 
 test('a dataset error reports the combined count of missing files and incomplete rows', async (context) => {
@@ -407,10 +403,8 @@ test('a spreadsheet error such as #N/A is rejected as a class label', async (con
   const rows = splitNames.flatMap((set) => [`${set}-1.png,a,${set},p`, `${set}-2.png,#N/A,${set},p`]);
   const folder = await folderWith(context, csvRows(rows));
   const spec = { source: 'file:set.csv', split: byHash, of: anySample };
-  const by = (dataRules: 2 | 3) =>
-    indexDataset(spec, { baseDirectory: folder, cacheDirectory: `${folder}/cache`, dataRules });
-  await assert.rejects(by(3), { code: 'DataInvalid', message: /set\.csv:3: found the label "#N\/A"/ });
-  assert.deepEqual((await by(2)).manifest.classes, ['#N/A', 'a']);
+  const indexing = indexDataset(spec, { baseDirectory: folder, cacheDirectory: `${folder}/cache` });
+  await assert.rejects(indexing, { code: 'DataInvalid', message: /set\.csv:3: found the label "#N\/A"/ });
 });
 
 test('a multi-label class that is absent from the test set causes a warning', async (context) => {
@@ -435,12 +429,12 @@ test('an indexed dataset is flagged as text pairs if its table has a text_pair c
 test("a table's cached texts are not shared between jobs with different data settings", async (context) => {
   const list = 'text,title,label\nIt rains.,Rain,1';
   const folder = await folderWith(context, { 'a.csv': list, 'b.csv': list });
-  const fileOf = async (spec: Partial<DataSpec>, rules: { readonly dataRules?: 3 } = {}) => {
-    const options = { baseDirectory: folder, cacheDirectory: `${folder}/cache`, ...rules };
+  const fileOf = async (spec: Partial<DataSpec>) => {
+    const options = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
     return (await findSamples({ source: 'file:a.csv', split: byHash, of: textModality, ...spec }, options)).listed.at(0)
       ?.file;
   };
-  const files = [await fileOf({}), await fileOf({}, { dataRules: 3 })];
+  const files = [await fileOf({})];
   for (const spec of [
     { source: 'file:b.csv' },
     { columns: { text: 'title' } },
@@ -455,18 +449,12 @@ test("a table's cached texts are not shared between jobs with different data set
 
 const column = (...labels: readonly string[]) => ({ labels, locationOf: () => 'list.csv:2' });
 
-test('a run resumed from an older release still reads the label 1.500 as 1.5 next to labels like 2,5', () => {
-  const numberOf = (areByThemselves: boolean): number =>
-    readLabels(column('1.500', '2,5'), {
-      labels: 'numbers',
-      classes: [],
-      parsesIndependently: areByThemselves,
-    }).numberOf('1.500');
-  assert.deepEqual([numberOf(false), numberOf(true)], [1500, 1.5]);
+test('the label 1.500 is 1500 next to labels like 2,5', () => {
+  assert.equal(readLabels(column('1.500', '2,5'), { labels: 'numbers', classes: [] }).numberOf('1.500'), 1500);
 });
 
 test('class names that differ only in letter case cause a warning', () => {
   const classes = ['Cat', 'cat'];
-  const { warnings } = readLabels(column(...classes), { labels: 'classes', classes, parsesIndependently: false });
+  const { warnings } = readLabels(column(...classes), { labels: 'classes', classes });
   assert.match(warnings.join(), /Cat.*cat/);
 });

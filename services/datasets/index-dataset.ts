@@ -3,7 +3,6 @@
 
 import { type Column, type DigestColumn, TextList } from '@thaw/common/data/columns.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { DataManifest, SplitName } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -20,7 +19,7 @@ import { annotatedClasses } from './formats/annotations/classes/annotated-classe
 import { classNameWarnings } from './formats/folders/class-names.ts';
 import type { ReaderOptions } from './formats/sample-format.ts';
 import { misplacedWarnings, missingText, missingWarnings, requireFewMissing } from './formats/tables/missing.ts';
-import { type NumberLabels, parsePlainNumber, readNumbers } from './formats/tables/numbers/number-labels.ts';
+import { type NumberLabels, readNumbers } from './formats/tables/numbers/number-labels.ts';
 import { type DataSpec, listSamples } from './list-samples.ts';
 import { folderOf, type IndexOptions, locate } from './locate-source.ts';
 import { makeManifest } from './make-manifest.ts';
@@ -28,7 +27,7 @@ import { archivedSamples, archiveWarnings } from './remote/archived-objects.ts';
 import { isInBucket, requireBucketLabels, stampedObjects, withBucketSource } from './remote/bucket-source.ts';
 import { filesOf as remoteFilesOf } from './remote/remote-files.ts';
 import { isOnWeb, listWeb } from './remote/web-source.ts';
-import { type LabelColumn, type ListedSample, SampleList } from './sample-list.ts';
+import type { LabelColumn, ListedSample, SampleList } from './sample-list.ts';
 import { type AssignedSplits, assignSplits, completeReading } from './splits/assign-splits.ts';
 import { requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
 import { collectTags } from './splits/collect-tags.ts';
@@ -68,17 +67,12 @@ export interface IndexedDataset {
 /** Maximum size of a dataset that is hashed before training, which takes a minute or two on a fast disk. */
 const readBytesMax = 20e9;
 
-/** Extensions that data rules 1 do not read. */
-const addedInRules2 = /\.(jfif|jpe)$/i;
-/** Extensions that data rules 2 and earlier do not read. */
-const addedInRules3 = new Set(['.heic', '.heif', '.hif']);
-
 /** Indexes a job's dataset. Throws SourceNotFound, DataInvalid or NotSupported. */
 export async function indexDataset(spec: DataSpec, options: IndexOptions): Promise<IndexedDataset> {
   const found = await findSamples(spec, options);
   try {
     requireFewMissing(found.listed, spec);
-    return await indexFound(found, spec, options).catch((thrown: unknown) => {
+    return await indexFound(found, spec).catch((thrown: unknown) => {
       throw withLikelyCauses(thrown, found);
     });
   } catch (thrown) {
@@ -98,10 +92,8 @@ export function withLikelyCauses(thrown: unknown, { listed, warnings }: FoundSam
  * Lists the samples of a source, before it is checked any further. Throws SourceNotFound, DataInvalid or NotSupported.
  */
 export async function findSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
-  const isRead = (extension: string): boolean => !isReadBy(2, options.dataRules) || !addedInRules3.has(extension);
-  const extensions = new Set([...spec.of.extensions].filter(isRead));
   const animationExtensions = spec.skipsAnimations ? undefined : spec.of.animationExtensions;
-  const known = { ...spec, of: { ...spec.of, extensions, animationExtensions } };
+  const known = { ...spec, of: { ...spec.of, animationExtensions } };
   const ledger = new InputLedger({ ignore: spec.ignore, skipsRows: spec.missingMax !== undefined });
   const find = isInBucket(spec.source) ? findBucketSamples : isOnWeb(spec.source) ? findWebSamples : findLocalSamples;
   const found = await find(known, { ...options, ledger });
@@ -125,7 +117,6 @@ type ListOptions = IndexOptions & Pick<ReaderOptions, 'ledger'>;
 export async function indexFound(
   { listed, location, format, root, reading, warnings, filesOf, remote, bucket, areParts, arePairs }: FoundSamples,
   spec: DataSpec,
-  { dataRules }: Pick<IndexOptions, 'dataRules'>,
 ): Promise<IndexedDataset> {
   const { split, labels = 'classes' } = spec;
   const hasClasses = labelRules(labels).stored === 'class';
@@ -133,19 +124,19 @@ export async function indexFound(
   const labelClasses = hasClasses ? listed.labels.toSorted(compareNames) : [];
   if (hasClasses) requireClasses(labelClasses, listed, location);
   const divide = (duplicates?: Duplicates) => {
-    const assigned = assignSplits(listed, { ...spec, dataRules, duplicates });
+    const assigned = assignSplits(listed, { ...spec, duplicates });
     const { sets, dividedBy } = assigned;
     requireSamples(listed, { sets, split, dividedBy });
     const tags = labelRules(labels).stored === 'classSet' ? collectTags(listed, sets, location) : null;
     const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
     const classes = hasClasses ? labelClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, location }));
-    const labelsRead = readLabels(listed, { labels, classes, parsesIndependently: isReadBy(2, dataRules) });
+    const labelsRead = readLabels(listed, { labels, classes });
     return { assigned, classWarnings, classes, labelsRead };
   };
   // The first split validates the listing before any file is hashed.
   const provisional = divide();
   const files = await filesOf();
-  const duplicates = isReadBy(4, dataRules) ? undefined : duplicatesIn(listed, files, spec);
+  const duplicates = duplicatesIn(listed, files, spec);
   const { assigned, classWarnings, classes, labelsRead } = duplicates?.size ? divide(duplicates) : provisional;
   const { sets, dividedBy } = assigned;
   const copyWarnings = spec.of.canBeInline && !('stamps' in files) ? textCopyWarnings(listed, sets, files) : [];
@@ -157,7 +148,7 @@ export async function indexFound(
     ...duplicateWarnings(repeatedSamples(listed, sets, files), noun),
   ];
   const pathOf = bucket && ((file: string) => bucket.objectPath(file));
-  const folds = spec.hasHeadSearch && groupFolds(listed, sets, { ...spec, dataRules });
+  const folds = spec.hasHeadSearch && groupFolds(listed, sets, spec);
   const manifest = makeManifest({ listed, sets, folds, classes, labelOf: labelsRead.numberOf, files, root, pathOf });
   const listingWarnings = [
     ...warnings,
@@ -202,12 +193,9 @@ export interface FoundSamples {
 
 async function findLocalSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
   const main = await locate(spec.source, 'spec.data.source', options);
-  const { format, samples, warnings, written, areParts, arePairs } = await listAt(spec, main, options);
-  const isByFirstRules = options.dataRules === 1;
-  const listed = isByFirstRules && format === 'imageFolder' ? withoutNewer(samples, main) : samples;
+  const { format, samples: listed, warnings, written, areParts, arePairs } = await listAt(spec, main, options);
   const root = await folderOf(main);
-  // Data rules 1 hash all files, regardless of the dataset's size.
-  const bytesMax = isByFirstRules ? Number.POSITIVE_INFINITY : (options.readBytesMax ?? readBytesMax);
+  const bytesMax = options.readBytesMax ?? readBytesMax;
   const { offsets, lengths } = listed;
   const pieceAt = (index: number) => [offsets[index], lengths[index]] as [number, number];
   const pieces = offsets.length > 0 && { pieceAt };
@@ -220,18 +208,12 @@ async function findLocalSamples(spec: DataSpec, options: ListOptions): Promise<O
   return { listed, location: main, format, root, warnings, filesOf, ...(areParts && { areParts }), arePairs };
 }
 
+/** Part of the name of the extracted samples' file, to which stored manifests refer. */
+const extractionKey = 'today';
+
 function listAt(spec: DataSpec, main: string, options: ListOptions) {
   const { columns, encoding, ignore, split, labels, endMark } = spec;
-  const source = JSON.stringify([
-    main,
-    columns,
-    encoding,
-    ignore,
-    split,
-    labels,
-    endMark,
-    options.dataRules ?? 'today',
-  ]);
+  const source = JSON.stringify([main, columns, encoding, ignore, split, labels, endMark, extractionKey]);
   return listWithExtraction(options.cacheDirectory, source, (written) =>
     listSamples(spec, main, { ...options, written }),
   );
@@ -303,13 +285,6 @@ function unreadWarnings({ bytes, isFromServer }: StampedFiles): string[] {
   ];
 }
 
-/** Drops the samples whose extensions data rules 1 do not read. */
-function withoutNewer(samples: SampleList, root: string): SampleList {
-  const left = new SampleList(root);
-  for (const sample of samples) if (!addedInRules2.test(sample.file)) left.push(sample);
-  return left;
-}
-
 /** Calls `read` with each file once, even if it contains several samples. Returns one entry per sample. */
 export async function readDistinctFiles(
   files: Column<string>,
@@ -338,20 +313,16 @@ interface LabelOptions {
   readonly labels: LabelKind;
   /** Class names by index; empty unless the labels are classes. */
   readonly classes: readonly string[];
-  /** True to parse each number independently, as data rules 2 and earlier do. */
-  readonly parsesIndependently: boolean;
 }
 
 /**
  * Returns a function from labels to manifest values: a class index, a regression target, or 0 for tasks that have
  * annotations or no labels. Throws DataInvalid.
  */
-export function readLabels(column: LabelColumn, { labels, classes, parsesIndependently }: LabelOptions): NumberLabels {
+export function readLabels(column: LabelColumn, { labels, classes }: LabelOptions): NumberLabels {
   const { stored } = labelRules(labels);
   if (stored !== 'class' && stored !== 'number') return { numberOf: () => 0, warnings: [] };
-  if (stored === 'number') {
-    return parsesIndependently ? { numberOf: parsePlainNumber, warnings: [] } : readNumbers(column, field);
-  }
+  if (stored === 'number') return readNumbers(column, field);
   const numbers = new Map(classes.map((name, number) => [name, number]));
   return { numberOf: (label) => numbers.get(label) as number, warnings: classNameWarnings(column, classes) };
 }

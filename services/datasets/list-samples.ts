@@ -59,10 +59,10 @@ export async function listSamples(
     throw new ThawError('DataInvalid', `spec.data.format: ${found}; expected ${defaultFormat}, or no format`);
   }
   const format = requestedFormat ?? defaultFormat;
-  const { dataRules, cacheDirectory } = options;
+  const { cacheDirectory } = options;
   const { labels, of, columns, encoding, endMark } = known;
   const lengths = new DurationCache(cacheDirectory);
-  const reading = { written, ledger, lengths, cacheDirectory, mayMiss: missingMax !== undefined, dataRules };
+  const reading = { written, ledger, lengths, cacheDirectory, mayMiss: missingMax !== undefined };
   const readOptions = { labels, of, columns, encoding, endMark, ...reading };
   const { samples, warnings, areParts, arePairs } =
     split.kind === 'explicit'

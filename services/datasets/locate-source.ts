@@ -1,7 +1,6 @@
 // Resolves sources to paths. An s3: source has one while its dataset is mounted.
 
 import path from 'node:path';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
@@ -20,7 +19,6 @@ export interface IndexOptions extends WithDownloadListener {
   readonly s3?: S3Environment | undefined;
   /** Maximum size of a dataset that is hashed before training. Default: 20 GB. */
   readonly readBytesMax?: number | undefined;
-  readonly dataRules?: EarlierRules | undefined;
   /** Called with the number of newly found files while the dataset is listed. */
   readonly onListed?: ((files: number) => void) | undefined;
 }

@@ -101,7 +101,7 @@ function rle(mutator: Mutator): unknown {
   const wanted = mutator.pick(['boxes', 'masks', 'outlines'] as const);
   const object = objectOf(
     { category_id: 1, bbox, segmentation },
-    { classes: new Map([['1', 'cat']]), location: 'a', isAsBefore: false, wanted },
+    { classes: new Map([['1', 'cat']]), location: 'a', wanted },
   );
   const context = { classes: new ClassIndices(), mistakes: new LabelMistakes(), wanted };
   return packAnnotations(

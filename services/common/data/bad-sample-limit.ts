@@ -49,8 +49,3 @@ export function allowedText(limit: BadSampleLimit, samples: number): string {
 export function fractionText(fraction: number): string {
   return `${Number((100 * fraction).toPrecision(3))} %`;
 }
-
-/** The limit's value in digests. The default counts as 0.01, its value in the digests of stored runs. */
-export function limitInDigests({ maxBadSamples, badSampleFloor }: BadSampleLimit): number {
-  return badSampleFloor === undefined ? maxBadSamples : 0.01;
-}

@@ -10,7 +10,7 @@ import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 export interface CachedChunks {
   readonly manifest: DataManifest;
   readonly warnings: readonly string[];
-  /** Number of skipped samples per split; absent in older entries. */
+  /** Number of skipped samples per split; an entry without it counts as having none. */
   readonly badCounts?: Partial<Record<SplitName, number>>;
 }
 

@@ -213,18 +213,13 @@ test('the cache key of tokenized data depends on the texts and on the tokenizati
 
 test('tokenizer setup never sees validation or test texts', async (context) => {
   const seen: unknown[] = [];
-  const openChunker = async ({ some, labels, input, dataRules }: ChunkerOptions) => {
+  const openChunker = async ({ some, labels, input }: ChunkerOptions) => {
     for await (const bytes of some()) seen.push(String(bytes));
-    seen.push(labels, input, dataRules);
+    seen.push(labels, input);
     return null;
   };
-  await chunkRemote(
-    await temporaryFolder(context),
-    '1',
-    {},
-    { modality: { ...textModality, openChunker }, dataRules: 3 },
-  );
-  assert.deepEqual(seen, ['a1 ', 'b1 ', 'c1 ', 'none', { tokens: 16 }, 3]);
+  await chunkRemote(await temporaryFolder(context), '1', {}, { modality: { ...textModality, openChunker } });
+  assert.deepEqual(seen, ['a1 ', 'b1 ', 'c1 ', 'none', { tokens: 16 }]);
 });
 
 test('tokenization progress counts the texts of all splits', async (context) => {

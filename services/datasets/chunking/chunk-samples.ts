@@ -8,10 +8,8 @@ import {
   type BadSampleLimit,
   badSampleLimitOf,
   badSamplesAllowed,
-  limitInDigests,
 } from '@thaw/common/data/bad-sample-limit.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { type DataManifest, type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
@@ -37,7 +35,6 @@ export interface ChunkingOptions {
   readonly spec: JobSpec;
   readonly source: { readonly graph: Graph; readonly tokenizer?: TokenizerFiles };
   readonly cacheDirectory: string;
-  readonly dataRules?: EarlierRules | undefined;
   /** Receives tokenization progress messages. */
   readonly cutting?: ChunkingCallback | undefined;
 }
@@ -57,18 +54,20 @@ export interface ChunkedData extends UnchunkedData {
 /** Chunks the samples, or returns them unchanged if the modality needs no chunking. Throws DataInvalid. */
 export async function chunkSamples(
   { data, samples }: UnchunkedData,
-  { modality, spec, source, cacheDirectory, dataRules, cutting }: ChunkingOptions,
+  { modality, spec, source, cacheDirectory, cutting }: ChunkingOptions,
 ): Promise<ChunkedData> {
   const windowing = modality.windows?.(samples.settings);
   if (windowing) return { data: { ...data, manifest: chunkVideos(data.manifest, windowing) }, samples };
-  const chunker = await openChunkerFor({ data, samples }, { modality, spec, source, dataRules });
+  const chunker = await openChunkerFor({ data, samples }, { modality, spec, source });
   if (!chunker) return { data, samples };
   const read = readerOf(data);
   const { labels } = objectiveOf(spec.task);
   const { manifest } = data;
   const limit = badSampleLimitOf(spec.data);
-  const keyParts = [chunker.key, manifest.digest, manifest.stampsDigest ?? null, limitInDigests(limit)];
-  // Regression has its own cache key, because older cache entries store labels as unsigned integers.
+  // The key is also the dataset's digest, so it must not change. The default limit counts as 0.01 in it.
+  const limitKey = spec.data.maxBadSamples ?? 0.01;
+  const keyParts = [chunker.key, manifest.digest, manifest.stampsDigest ?? null, limitKey];
+  // A regression entry without the last part would have unsigned integers as labels.
   const digest = digestOfJson(labelRules(labels).stored === 'number' ? [...keyParts, 'any numbers'] : keyParts);
   const folder = path.join(cacheDirectory, cutFolder);
   const cached = await findCachedChunks(folder, digest);
@@ -94,7 +93,7 @@ export async function chunkSamples(
 /** Opens the chunker that tokenizes a job's samples; null if the modality has none. */
 export async function openChunkerFor(
   { data, samples }: UnchunkedData,
-  { modality, spec, source, dataRules }: Pick<ChunkingOptions, 'modality' | 'spec' | 'source' | 'dataRules'>,
+  { modality, spec, source }: Pick<ChunkingOptions, 'modality' | 'spec' | 'source'>,
 ): Promise<Chunker | null> {
   const { tokenizer } = source;
   if (!modality.openChunker || !tokenizer) return null;
@@ -110,7 +109,6 @@ export async function openChunkerFor(
     mayBucket: optionsOf(spec).mayBucket === true,
     mayJoinIdentifiers: optionsOf(spec).hasNerConventions === true,
     encoding: spec.data.encoding,
-    dataRules,
     some: (most) => sampleTrainingSet(data.manifest, readerOf(data), most),
     all: () => allSamples(data.manifest, readerOf(data)),
   });

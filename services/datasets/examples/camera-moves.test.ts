@@ -1,15 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cameraMove } from './camera-move.ts';
-import { clipOptions, clipVersionFor } from './camera-moves.ts';
-
-test('a run resumed from an older release keeps the old version of the camera-moves example dataset', () => {
-  for (const rules of [1, 2, 3] as const)
-    assert.deepEqual(clipVersionFor(rules), { stillScenes: new Set(), version: 'v1' });
-  assert.deepEqual(clipVersionFor(4), clipVersionFor());
-  const { stillScenes, version } = clipVersionFor();
-  assert.deepEqual([stillScenes.size, version], [4, 'v2']);
-});
+import { clipOptions } from './camera-moves.ts';
 
 const scene = { name: 'cat', file: 'cat.mkv', width: 480, height: 360, length: 18, isStill: false };
 

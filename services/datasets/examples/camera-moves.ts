@@ -6,7 +6,6 @@ import { execFile } from 'node:child_process';
 import { cp, mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ffmpegProgram } from '@thaw/common/environment/ffmpeg-program.ts';
 import type { DownloadListener } from '@thaw/fetching/download-listener.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
@@ -83,13 +82,8 @@ export const concurrency = 4;
  * Generates the example and returns the path of its CSV file. Throws SourceNotFound if a download fails, or
  * SetupMissing without ffmpeg.
  */
-export async function exampleCameraMoves(
-  cacheDirectory: string,
-  fetching?: DownloadListener,
-  dataRules?: EarlierRules,
-): Promise<string> {
-  const { stillScenes, version } = clipVersionFor(dataRules);
-  return exampleTable(`camera-moves-${clipsPerMove}-${version}/clips.csv`, cacheDirectory, async (work) => {
+export async function exampleCameraMoves(cacheDirectory: string, fetching?: DownloadListener): Promise<string> {
+  return exampleTable(`camera-moves-${clipsPerMove}-v2/clips.csv`, cacheDirectory, async (work) => {
     const originals = path.join(work, 'footage');
     await mkdir(originals);
     for (const [from, scenes] of footage) {
@@ -99,16 +93,8 @@ export async function exampleCameraMoves(
         }
       });
     }
-    return writeClips(originals, work, stillScenes).finally(() => rm(originals, { recursive: true }));
+    return writeClips(originals, work).finally(() => rm(originals, { recursive: true }));
   });
-}
-
-/** Returns the scenes that use a freeze frame under these data rules, and the resulting version of the clips. */
-export function clipVersionFor(dataRules?: EarlierRules): {
-  readonly stillScenes: ReadonlySet<string>;
-  readonly version: string;
-} {
-  return isReadBy(3, dataRules) ? { stillScenes: new Set(), version: 'v1' } : { stillScenes: moving, version: 'v2' };
 }
 
 interface Scene extends Footage {
@@ -119,12 +105,12 @@ interface Scene extends Footage {
   readonly isStill: boolean;
 }
 
-async function writeClips(originals: string, target: string, stillScenes: ReadonlySet<string>): Promise<string[]> {
+async function writeClips(originals: string, target: string): Promise<string[]> {
   const ffmpeg = await ffmpegProgram();
   const scenes: Scene[] = [];
   for (const [name, file] of footage.flatMap(([, files]) => Object.entries(files))) {
     const footage = await prepareFootage(ffmpeg, name, path.join(originals, name + path.extname(file)));
-    scenes.push({ ...footage, isStill: stillScenes.has(name) });
+    scenes.push({ ...footage, isStill: moving.has(name) });
   }
   await mkdir(path.join(target, 'clips'));
   const clipSpecs = scenes.flatMap((scene) =>

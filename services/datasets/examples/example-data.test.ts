@@ -32,13 +32,8 @@ test('with downloads disabled, an example dataset fails with the name of the pac
 
 test('a cached example dataset is not downloaded again', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
-  for (const [dataRules, version] of [
-    [3, 'v1'],
-    [undefined, 'v2'],
-  ] as const) {
-    const list = `examples/camera-moves-3-${version}/clips.csv`;
-    await writeFiles(cacheDirectory, { [list]: '' });
-    const found = await exampleData('camera-moves', 'x', { cacheDirectory, fetching: forbidDownloads, dataRules });
-    assert.equal(found, path.join(cacheDirectory, list));
-  }
+  const list = 'examples/camera-moves-3-v2/clips.csv';
+  await writeFiles(cacheDirectory, { [list]: '' });
+  const found = await exampleData('camera-moves', 'x', { cacheDirectory, fetching: forbidDownloads });
+  assert.equal(found, path.join(cacheDirectory, list));
 });

@@ -1,6 +1,5 @@
 // The built-in `example:` datasets. Each is generated in the cache folder on first use.
 
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DownloadListener, WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import { shippedData } from '@thaw/fetching/packages/shipped.ts';
@@ -18,11 +17,7 @@ import { exampleRatedSentences } from './rated-sentences.ts';
 import { exampleScenes } from './scenes.ts';
 import { exampleSkinPatches } from './skin-patches.ts';
 
-type GenerateExample = (
-  cacheDirectory: string,
-  fetching?: DownloadListener,
-  dataRules?: EarlierRules,
-) => Promise<string>;
+type GenerateExample = (cacheDirectory: string, fetching?: DownloadListener) => Promise<string>;
 
 /** The generator of each example, which returns the path of a folder or CSV/JSONL file. */
 const examples: ReadonlyMap<string, GenerateExample> = new Map<string, GenerateExample>([
@@ -43,17 +38,16 @@ const examples: ReadonlyMap<string, GenerateExample> = new Map<string, GenerateE
 
 interface ExampleOptions extends WithDownloadListener {
   readonly cacheDirectory: string;
-  readonly dataRules?: EarlierRules | undefined;
 }
 
 /** Returns the path of an example dataset. `field` is the job field to name in errors. Throws SourceNotFound. */
 export function exampleData(
   name: string,
   field: string,
-  { cacheDirectory, fetching, dataRules }: ExampleOptions,
+  { cacheDirectory, fetching }: ExampleOptions,
 ): Promise<string> {
   const make = examples.get(name);
-  if (make) return make(cacheDirectory, fetching, dataRules);
+  if (make) return make(cacheDirectory, fetching);
   const known = [...examples.keys()].join(', ');
   throw new ThawError('SourceNotFound', `${field}: unknown example dataset "${name}"; expected one of ${known}`);
 }

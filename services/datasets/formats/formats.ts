@@ -188,14 +188,14 @@ const tablesNamedMax = 3;
  */
 function unusedColumnWarnings(
   { title, roles, location, field, tables = [] }: ChosenFormat,
-  { columns = {}, mayLackNamed, dataRules }: Pick<SampleReadOptions, 'columns' | 'mayLackNamed' | 'dataRules'>,
+  { columns = {}, mayLackNamed }: Pick<SampleReadOptions, 'columns' | 'mayLackNamed'>,
 ): string[] {
   const unused = Object.entries(columns).flatMap(([role, name]) =>
     name === undefined || roles.some((one) => one === role) ? [] : [role],
   );
   if (unused.length === 0 || mayLackNamed) return [];
   const names = unused.map((role) => `data.columns.${role}`).join(', ');
-  if (roles.length > 0 || tables.length === 0 || field !== 'spec.data.source' || dataRules !== undefined)
+  if (roles.length > 0 || tables.length === 0 || field !== 'spec.data.source')
     return [`not used: ${names}, because this task reads ${location} as ${title}`];
   const found = `${location} is read as ${title}, which has no columns`;
   const remedy = `no column of ${listText(tables, tablesNamedMax)} names its files; set data.source to the table, or remove data.columns`;

@@ -2,7 +2,6 @@
 // formats.
 
 import type { DurationCache } from '@thaw/common/data/duration-cache.ts';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import type { Modality, SampleFiles } from '@thaw/tasks/modalities/modality.ts';
@@ -71,8 +70,6 @@ export interface SampleReadOptions {
   readonly mayLackValues?: boolean | undefined;
   /** If true, a table's split column is not read, so that it may have any value. */
   readonly ignoresSplits?: boolean | undefined;
-  /** The data rules that a resumed run started with; absent for the current rules. */
-  readonly dataRules?: EarlierRules | undefined;
   /** Stores samples extracted from a table or a large file. Without it, such samples refer to the containing file. */
   readonly written?: Pick<ExtractedSamples, 'add'> | undefined;
   /** Cache of video durations. Without it, each file is probed again. */

@@ -84,9 +84,6 @@ test('a test/ folder next to the class folders in a bucket is read as the test s
   const { lines, looked } = await listed(context, objects);
   assert.deepEqual(lines, ['cat/1.png cat train', 'dog/2.png dog train', 'test/cat/3.png cat test']);
   assert.deepEqual([...looked.bytes], [1, 2, 3]);
-  const { samples, warnings } = await listed(context, objects, {}, { dataRules: 3 });
-  assert.deepEqual(samples.labels, ['cat', 'dog', 'test']);
-  assert.match(warnings.join(), /folder test .*as a class/);
 });
 
 const tar = tarFile({ 'a.jpg': 'picture', 'a.cls': '1' });

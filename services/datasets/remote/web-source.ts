@@ -36,14 +36,14 @@ export async function listWeb(spec: DataSpec, options: WebOptions): Promise<WebL
   throw new ThawError('JobInvalid', `${field}: folders on a web server cannot be listed; ${expected}`);
 }
 
-async function readWebTable(spec: DataSpec, { dataRules, fetching, ledger }: WebOptions): Promise<WebListing> {
+async function readWebTable(spec: DataSpec, { fetching, ledger }: WebOptions): Promise<WebListing> {
   const { source, split, labels, columns, encoding, of, missingMax } = spec;
   const root = webRoot(source, field);
   const { shown } = root.list;
   fetching?.(shown);
   const { bytes } = await readRemote(root.list, field, { bytesMax: tableBytesMax, fetching });
   const group = split.kind === 'hash' ? split.group : undefined;
-  const options = { labels, of, group, columns, encoding, mayMiss: missingMax !== undefined, dataRules, ledger };
+  const options = { labels, of, group, columns, encoding, mayMiss: missingMax !== undefined, ledger };
   const { samples, warnings } = await withInvalidRows(ledger, () =>
     readSampleTable(shown, field, { ...options, remote: { bytes, root: root.shown } }),
   );

@@ -2,7 +2,6 @@
 // samples.
 
 import { DigestColumn } from '@thaw/common/data/columns.ts';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { etagStamp } from '@thaw/common/data/etag-stamp.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
@@ -42,7 +41,6 @@ export interface WebOptions extends WithDownloadListener {
   readonly ledger: InputLedger;
   /** The cache folder, for tar indexes. */
   readonly cacheDirectory?: string | undefined;
-  readonly dataRules?: EarlierRules | undefined;
 }
 
 const field = 'spec.data.source';
@@ -51,7 +49,7 @@ const { concurrency, steps } = tarAccess.remote;
 /** Lists the samples. Throws JobInvalid, SourceNotFound, DataInvalid or SetupMissing. */
 export async function listWebTars(spec: DataSpec, options: WebOptions): Promise<WebListing> {
   const { source, labels, of, columns, missingMax } = spec;
-  const { ledger, dataRules, cacheDirectory } = options;
+  const { ledger, cacheDirectory } = options;
   const [, above = '', name = ''] = /^(.+)\/([^/]+)$/.exec(source) ?? [];
   const { folder, files: named } = expandPath(source) ?? { folder: above, files: [name] };
   const root = webRoot(`${folder}/`, field);
@@ -61,7 +59,7 @@ export async function listWebTars(spec: DataSpec, options: WebOptions): Promise<
   const { shown } = root;
   options.fetching?.(`the headers of ${tars.size} tars in ${shown}`);
   const group = spec.split.kind === 'hash' ? spec.split.group : undefined;
-  const reading = { field, of, group, columns, labels, ledger, dataRules, cacheDirectory, concurrency };
+  const reading = { field, of, group, columns, labels, ledger, cacheDirectory, concurrency };
   const { samples, warnings } = await listTars({
     ...reading,
     root: shown,

@@ -37,8 +37,6 @@ test('samples are split by group automatically if the table has a column named g
   assert.deepEqual(divided.sets, assignSplits(named, { split: { ...split, group: 'x' }, of: anySample }).sets);
   assert.equal(tornOf(divided, film), 0);
   assert.match(divided.notes.join(), /keeping 16 groups .*"Group".*data\.split/);
-  const earlier = assignSplits(likely, { split, of: anySample, dataRules: 2 });
-  assert.deepEqual([earlier.warnings, tornOf(earlier, film) > 0], [[], true]);
 });
 
 test('clips whose UCF101-style names show the same source video stay in one split', () => {
@@ -219,13 +217,12 @@ test('images with a rare object class are spread over the cross-validation folds
 });
 
 test('a regression dataset that lacks a validation or test set gets one automatically', () => {
-  const counted = (other: SplitName, dataRules?: 3) => {
+  const counted = (other: SplitName) => {
     const list = samples(120, (i) => ({ label: String(i), set: i < 80 ? 'train' : other }));
-    return countsOf(assignSplits(list, { split, of: anySample, labels: 'numbers', dataRules }).sets);
+    return countsOf(assignSplits(list, { split, of: anySample, labels: 'numbers' }).sets);
   };
   assert.deepEqual(counted('validation'), [80, 20, 20]);
   assert.deepEqual(counted('test'), [72, 8, 40]);
-  assert.deepEqual(counted('validation', 3), [120, 0, 0]);
 });
 
 test('a video dataset without a test set uses half of its validation videos for testing', () => {

@@ -4,7 +4,6 @@
 import { fractionText } from '@thaw/common/data/bad-sample-limit.ts';
 import type { Column } from '@thaw/common/data/columns.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, type LabelRules, labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -15,7 +14,7 @@ import { annotatedNames, emptySplit, missingClasses } from './class-checks.ts';
 import { hasFolds, splitByFold } from './folds.ts';
 import { type LikelyGroups, likelyGroups, regrouped } from './likely-groups.ts';
 import { sourceNameWarnings } from './source-names.ts';
-import { type DuplicateOptions, groupedForFolds, splitWithDuplicates } from './split-duplicates.ts';
+import { type Duplicates, groupedForFolds, splitWithDuplicates } from './split-duplicates.ts';
 import { boundedFractions } from './split-samples.ts';
 import { mapColumn, type SplitSample } from './units.ts';
 
@@ -31,27 +30,22 @@ export interface AssignedSplits {
   readonly warnings: readonly string[];
 }
 
-export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'poolsClasses' | 'heldOutMax'> & DuplicateOptions;
+export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'poolsClasses' | 'heldOutMax'> & {
+  /** Absent if duplicates are unknown, or are split independently. */
+  readonly duplicates?: Duplicates | undefined;
+};
 
 /** Splits the samples. Throws DataInvalid if the requested folds are impossible. */
 export function assignSplits(
   listed: SampleList,
-  { split, of, labels = 'classes', dataRules, duplicates, poolsClasses, heldOutMax }: SplitOptions,
+  { split, of, labels = 'classes', duplicates, poolsClasses, heldOutMax }: SplitOptions,
 ): AssignedSplits {
   const rules = labelRules(labels);
-  const groups = inferredGroups(listed, { split, of, dataRules });
+  const groups = inferredGroups(listed, { split, of });
   if (split.kind === 'explicit' || arePresplit(listed)) {
     if (split.kind === 'hash' && split.fold) throw presplitFoldsError(listed);
     const given = Array.from(listed, ({ set = 'train' }) => set);
-    const complete = withMissingSplit(listed, given, {
-      split,
-      groups,
-      labels,
-      dataRules,
-      duplicates,
-      poolsClasses,
-      heldOutMax,
-    });
+    const complete = withMissingSplit(listed, given, { split, groups, labels, duplicates, poolsClasses, heldOutMax });
     const { sets, warnings } =
       rules.textLayout === 'question' ? withIntactContexts(listed, complete.sets) : { ...complete, warnings: [] };
     return {
@@ -77,12 +71,8 @@ export function assignSplits(
   const mayLack = rules.stored === 'classSet';
   const divide = (samples: Column<SplitSample>): SplitName[] =>
     fold
-      ? splitByFold(
-          groupedForFolds(samples, { fold, mayLack }, duplicates),
-          { ...split, fold, mayLack, poolsClasses },
-          dataRules,
-        )
-      : splitWithDuplicates(samples, fractions, { dataRules, duplicates });
+      ? splitByFold(groupedForFolds(samples, { fold, mayLack }, duplicates), { ...split, fold, mayLack, poolsClasses })
+      : splitWithDuplicates(samples, fractions, duplicates);
   if (groups) {
     const whole = stratified(regrouped(listed, groups));
     // All folds must agree on whether groups stay intact, so the decision cannot depend on one fold's splits.
@@ -118,9 +108,9 @@ export function completeReading(
 }
 
 /** Returns the inferred groups; null if there are none, or if the job specifies a group column. */
-export function inferredGroups(listed: SampleList, { split, of, dataRules }: SplitOptions): LikelyGroups | null {
-  const mayGroup = !isReadBy(2, dataRules) && !(split.kind === 'hash' && split.group !== undefined);
-  return mayGroup ? likelyGroups(listed, of) : null;
+export function inferredGroups(listed: SampleList, { split, of }: SplitOptions): LikelyGroups | null {
+  const hasGroupColumn = split.kind === 'hash' && split.group !== undefined;
+  return hasGroupColumn ? null : likelyGroups(listed, of);
 }
 
 function presplitFoldsError({ lists }: SampleList): ThawError {
@@ -141,8 +131,7 @@ const takenFrom = {
   },
 } as const;
 
-interface MissingSplitOptions
-  extends Pick<SplitOptions, 'split' | 'dataRules' | 'duplicates' | 'poolsClasses' | 'heldOutMax'> {
+interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'duplicates' | 'poolsClasses' | 'heldOutMax'> {
   readonly groups: LikelyGroups | null;
   readonly labels: LabelKind;
 }
@@ -151,7 +140,7 @@ interface MissingSplitOptions
 function withMissingSplit(
   listed: SampleList,
   given: readonly SplitName[],
-  { split, groups, labels, dataRules, duplicates, poolsClasses, heldOutMax }: MissingSplitOptions,
+  { split, groups, labels, duplicates, poolsClasses, heldOutMax }: MissingSplitOptions,
 ): Pick<AssignedSplits, 'sets' | 'notes'> {
   const missing = splitNames.filter((set) => !given.includes(set));
   const [set] = missing;
@@ -160,7 +149,7 @@ function withMissingSplit(
   const grouped = groups ? regrouped(listed, groups) : listed;
   const indices = [...given.keys()].filter((index) => given[index] === from);
   const divided = stratificationView(grouped, {
-    by: stratifiedAs(labels, from, dataRules),
+    by: stratifiedAs(labels, from),
     names: listed.annotationClasses,
   });
   const part = indices.map((index) => divided.at(index) as SplitSample);
@@ -171,7 +160,7 @@ function withMissingSplit(
     { ...shares, poolsClasses, isStable, ...(from === 'train' && { heldOutMax }) },
     part.length,
   );
-  const newSplits = splitWithDuplicates(part, fractions, { dataRules, duplicates });
+  const newSplits = splitWithDuplicates(part, fractions, duplicates);
   const sets = [...given];
   for (const [i, index] of indices.entries()) sets[index] = newSplits[i] as SplitName;
   return { sets, notes: [`there is no ${set} set: ${notice(fractions[set])}`] };
@@ -181,10 +170,9 @@ function withMissingSplit(
  * Returns what to stratify by when creating a missing split. Multi-class validation samples are not
  * stratified, because covering the classes would move some of them into the training set.
  */
-function stratifiedAs(labels: LabelKind, from: SplitName, dataRules?: EarlierRules): LabelRules['stratified'] {
-  const { stratified, stored } = labelRules(labels);
-  if (isReadBy(3, dataRules) && stored !== 'annotations') return 'class';
-  return stratified === 'classes' && from !== 'train' && !isReadBy(3, dataRules) ? 'nothing' : stratified;
+function stratifiedAs(labels: LabelKind, from: SplitName): LabelRules['stratified'] {
+  const { stratified } = labelRules(labels);
+  return stratified === 'classes' && from !== 'train' ? 'nothing' : stratified;
 }
 
 /** Prevents leakage by moving all questions about a context into the first split that contains one of them. */

@@ -18,7 +18,6 @@ function clipsOf(seed: number) {
 }
 
 test('every class with at least three groups appears in each split, even if groups mix classes', () => {
-  let improved = 0;
   for (let seed = 0; seed < 20; seed++) {
     const clips = clipsOf(seed);
     const lacking = (sets: readonly string[]): string[] =>
@@ -32,9 +31,7 @@ test('every class with at least three groups appears in each split, even if grou
     const sets = splitSamples(clips, fractions);
     assert.deepEqual(lacking(sets), [], `seed ${seed}`);
     assert.ok(sets.filter((set) => set === 'train').length > 0.65 * clips.length, `seed ${seed}`);
-    improved += lacking(splitSamples(clips, fractions, 3)).length;
   }
-  assert.ok(improved > 0, 'by earlier rules classes are missing');
 });
 
 test('a rare class with four samples appears in all three splits', () => {

@@ -3,7 +3,6 @@
 // together test each sample exactly once.
 
 import type { Column } from '@thaw/common/data/columns.ts';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -24,7 +23,6 @@ export interface Folds {
 export function splitByFold(
   samples: Column<SplitSample>,
   { train, validation, poolsClasses, ...folds }: Folds & Omit<Fractions, 'test'>,
-  dataRules?: EarlierRules,
 ): SplitName[] {
   const units = unitsOf(samples);
   const { number, of } = folds.fold;
@@ -34,7 +32,7 @@ export function splitByFold(
   const sets: SplitName[] = Array.from(units.ofSamples, () => 'test');
   const others = [...sets.keys()].filter((index) => foldOfUnit[units.ofSamples[index] as number] !== number);
   const remainingSamples = others.map((index) => samples.at(index) as SplitSample);
-  const remainingSplits = splitSamples(remainingSamples, { train, validation, test: 0, poolsClasses }, dataRules);
+  const remainingSplits = splitSamples(remainingSamples, { train, validation, test: 0, poolsClasses });
   for (const [i, index] of others.entries()) sets[index] = remainingSplits[i] as SplitName;
   return sets;
 }

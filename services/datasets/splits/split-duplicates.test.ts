@@ -60,18 +60,11 @@ test('identical texts in a CSV file are assigned to the same split by default', 
     metadata: { name: 'a' },
     spec: { task: 'textClassification', model: { source: 'hf:a/b' }, data: { source: 'file:a.csv' } },
   };
-  const index = async (set: string[], dataRules?: 4) => {
+  const index = async (set: string[]) => {
     const spec = dataSpecOf(parseJobFile(JSON.stringify(job), 'job.yaml', set).job.spec);
-    const { manifest } = await indexDataset(spec, {
-      baseDirectory: folder,
-      cacheDirectory: `${folder}/cache`,
-      dataRules,
-    });
-    const distinct = Object.values(manifest.sets).reduce((sum, { contents }) => sum + new Set(contents).size, 0);
-    return { distinct, digest: manifest.digest };
+    const { manifest } = await indexDataset(spec, { baseDirectory: folder, cacheDirectory: `${folder}/cache` });
+    return Object.values(manifest.sets).reduce((sum, { contents }) => sum + new Set(contents).size, 0);
   };
-  const earlier = await index([], 4);
-  assert.ok(earlier.distinct > 60);
-  assert.deepEqual(await index(['defaults=1']), earlier);
-  assert.equal((await index([])).distinct, 60);
+  assert.ok((await index(['defaults=1'])) > 60);
+  assert.equal(await index([]), 60);
 });

@@ -2,7 +2,6 @@
 // as if they differed, and duplicates.ts reports the leakage.
 
 import type { Column } from '@thaw/common/data/columns.ts';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { type Folds, hasFolds } from './folds.ts';
 import { type Fractions, splitSamples } from './split-samples.ts';
@@ -11,25 +10,19 @@ import { mapColumn, type SplitSample, unitName, unitsOf } from './units.ts';
 /** Maps the id of each sample that may have a duplicate to a key that only its duplicates share. */
 export type Duplicates = ReadonlyMap<string, string>;
 
-export interface DuplicateOptions {
-  /** Absent if duplicates are unknown, or are split independently. */
-  readonly duplicates?: Duplicates | undefined;
-  readonly dataRules?: EarlierRules | undefined;
-}
-
 /** Like splitSamples(), whose result changes only if it separates duplicates. */
 export function splitWithDuplicates(
   samples: Column<SplitSample>,
   fractions: Fractions,
-  { duplicates, dataRules }: DuplicateOptions,
+  duplicates: Duplicates | undefined,
 ): SplitName[] {
-  const plain = splitSamples(samples, fractions, dataRules);
+  const plain = splitSamples(samples, fractions);
   const merged = mergeDuplicates(samples, duplicates);
   if (!merged) return plain;
   const earliest = inEarliestSplit(merged, plain);
   if (earliest.every((set, index) => set === plain[index])) return plain;
   // In a stable split, adding a duplicate must not move a training sample to the test set.
-  const sets = fractions.isStable ? earliest : splitSamples(merged, fractions, dataRules);
+  const sets = fractions.isStable ? earliest : splitSamples(merged, fractions);
   const isUsable =
     new Set(sets).size >= new Set(plain).size && trainedClasses(samples, sets) >= trainedClasses(samples, plain);
   return isUsable ? sets : plain;

@@ -100,7 +100,6 @@ test('no split is left empty even if the dataset has only four or five groups', 
       splitSamples(
         samples.filter(({ group }) => group !== '4'),
         fractions,
-        3,
       ),
     ).size,
     3,

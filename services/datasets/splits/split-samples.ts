@@ -4,7 +4,6 @@
 
 import { createHash } from 'node:crypto';
 import type { Column } from '@thaw/common/data/columns.ts';
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
@@ -30,18 +29,14 @@ export interface Fractions {
 /** Minimum size of a split as a fraction of its target. A smaller split is the result of per-class rounding. */
 const sizeFractionMin = 0.5;
 
-/** Splits the samples. `dataRules` is the older version of the splitting rules that a resumed run started with. */
-export function splitSamples(
-  samples: Column<SplitSample>,
-  fractions: Fractions,
-  dataRules?: EarlierRules,
-): SplitName[] {
+/** Returns the split of each sample. */
+export function splitSamples(samples: Column<SplitSample>, fractions: Fractions): SplitName[] {
   if (fractions.isStable) return Array.from(samples, (sample) => splitAt(hashToUnit(unitName(sample)), fractions));
   const units = unitsOf(samples);
   let sets = splitByClass(units, fractions);
-  if (dataRules !== 1 && isRoundedAway(sets, units, fractions)) sets = splitAcrossClasses(units, fractions, sets);
+  if (isRoundedAway(sets, units, fractions)) sets = splitAcrossClasses(units, fractions, sets);
   if (units.showSeveral) coverTrainingClasses(sets, units);
-  if (!isReadBy(3, dataRules) && hasRoom(units, fractions)) coverClasses(sets, units, targetSizes(units, fractions));
+  if (hasRoom(units, fractions)) coverClasses(sets, units, targetSizes(units, fractions));
   if (fractions.heldOutMax)
     for (const set of ['validation', 'test'] as const) trimSplit(sets, units, set, fractions.heldOutMax);
   return Array.from(units.ofSamples, (unit) => sets[unit] as SplitName);

@@ -3,7 +3,6 @@
 
 import { open } from 'node:fs/promises';
 import path from 'node:path';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -41,13 +40,10 @@ export function pretokenizedSettings({
   return settings;
 }
 
-/**
- * Returns the data rules for end-of-text tokens. Current models name the EOS token in their tokenizer files. A model
- * from an older release without that name was trained without EOS tokens and is evaluated the same way.
- */
-async function rulesOf(tokenizer: TokenizerFiles): Promise<EarlierRules | undefined> {
+/** A language model that was trained with an EOS token names it in its tokenizer_config.json. */
+async function isTrainedWithoutEos(tokenizer: TokenizerFiles): Promise<boolean> {
   const { openTokenizer } = await import('@thaw/tasks/modalities/texts/tokenize.ts');
-  return (await openTokenizer(tokenizer)).endToken?.isNamed === false ? 3 : undefined;
+  return (await openTokenizer(tokenizer)).endToken?.isNamed === false;
 }
 
 /** Tokenizes the texts. Returns no sequences if the readable texts are too short to fill one. */
@@ -71,7 +67,7 @@ export async function tokenizeSequences(
     labels,
     classes: [],
     areParts: data.areParts === true,
-    dataRules: labelRules(labels).textLayout === 'corpus' ? await rulesOf(tokenizer) : undefined,
+    omitsEos: labelRules(labels).textLayout === 'corpus' && (await isTrainedWithoutEos(tokenizer)),
     some: async function* () {},
   });
   const file = path.join(folder, 'rows');

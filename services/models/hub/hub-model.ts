@@ -48,7 +48,7 @@ export async function openHubModel(
   const what = `spec.model.source: hf:${repository}`;
   const { file: onnx } = parseHubName(source);
   if (onnx !== undefined) {
-    const { files, ...model } = await openHubOnnx(snapshot, onnx, options.inputShape ?? [], options.dataRules);
+    const { files, ...model } = await openHubOnnx(snapshot, onnx, options.inputShape ?? []);
     return { ...model, origin: originOf(snapshot, onnx), pretrained: filesOf(snapshot, files) };
   }
   const config = await required(snapshot, configName, what);

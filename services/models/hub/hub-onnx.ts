@@ -1,7 +1,6 @@
 // Opens `hf:OWNER/NAME/FILE.onnx`: an ONNX file in a Hugging Face Hub repository.
 
 import path from 'node:path';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SnapshotFile } from '@thaw/fetching/hub/fetch-hub-file.ts';
 import { parseHubName } from '@thaw/fetching/hub/hub-name.ts';
@@ -24,7 +23,6 @@ export async function openHubOnnx(
   snapshot: Snapshot,
   name: string,
   inputShape: readonly number[],
-  dataRules?: EarlierRules,
 ): Promise<ImportedOnnxModel & { readonly files: readonly SnapshotFile[] }> {
   const what = `spec.model.source: hf:${snapshot.repository}/${name}`;
   const files: SnapshotFile[] = [];
@@ -53,6 +51,6 @@ export async function openHubOnnx(
     dataFile: siblingFile,
     processor: () => optional(processorName),
   };
-  const { warnings, ...model } = await openOnnx(location, inputShape, dataRules);
+  const { warnings, ...model } = await openOnnx(location, inputShape);
   return { ...model, files, warnings: [...(snapshot.warning === null ? [] : [snapshot.warning]), ...warnings] };
 }

@@ -1,7 +1,6 @@
 // A pretrained model from any source, and the options for opening one.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import type { LabelKind } from '@thaw/common/labels/label-kinds.ts';
@@ -79,8 +78,6 @@ export interface OpenOptions extends WithDownloadListener, HubOptions {
   readonly poolsMean?: boolean | undefined;
   /** Whether the model is used for chat, which needs additional files. */
   readonly isChat?: boolean | undefined;
-  /** The data rules version that a resumed run started with. */
-  readonly dataRules?: EarlierRules | undefined;
   /** Weights for a builtin, which has none of its own. */
   readonly weights?: ModelWeights | undefined;
   /** The seed of random weights. */

@@ -9,7 +9,7 @@ export type FetchFile<File> = (name: string) => Promise<File | null>;
 export interface TransformerOptions
   extends Pick<
     OpenOptions,
-    'inputShape' | 'frames' | 'arePairs' | 'poolsMean' | 'isChat' | 'dataRules' | 'cacheDirectory' | 'keepsDigests'
+    'inputShape' | 'frames' | 'arePairs' | 'poolsMean' | 'isChat' | 'cacheDirectory' | 'keepsDigests'
   > {
   /** Name of the model in error messages. */
   readonly what: string;

@@ -3,7 +3,6 @@
 
 import { createHash } from 'node:crypto';
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { sourcesFolder } from '@thaw/fetching/fetch-file.ts';
 import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
@@ -32,18 +31,12 @@ function eosTokenIds(config: unknown): number[] {
 /** Returns the tokenizer's files. Throws NotSupported, naming the missing file. */
 export async function tokenizerFiles<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
-  {
-    what,
-    cacheDirectory,
-    isChat,
-    dataRules,
-  }: Pick<TransformerOptions, 'what' | 'cacheDirectory' | 'isChat' | 'dataRules'>,
+  { what, cacheDirectory, isChat }: Pick<TransformerOptions, 'what' | 'cacheDirectory' | 'isChat'>,
 ): Promise<FoundTokenizer<File>> {
   const storedConfig = await fetch('tokenizer_config.json');
   if (!storedConfig) throw missing(what, 'tokenizer_config.json');
   // As in transformers, the file overrides the config. Other tasks render no template, so it must not change their digest.
-  const prefersFile = isChat === true && !isReadBy(4, dataRules);
-  const config = await withChatTemplate(storedConfig, fetch, cacheDirectory, prefersFile);
+  const config = await withChatTemplate(storedConfig, fetch, cacheDirectory, isChat === true);
   const tokenizer = await fetch('tokenizer.json');
   if (tokenizer) {
     const { files, ...ends } = isChat ? await stopTokensOf(fetch) : { files: [] };

@@ -5,7 +5,6 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { FileSeconds } from '@thaw/common/data/duration-cache.ts';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName, TimeRange } from '@thaw/common/data/manifest.ts';
 import type { FileRange } from '@thaw/common/data/sample-file.ts';
 import type { CoordinateTransformer, SampleSize } from '@thaw/common/labels/affine.ts';
@@ -322,8 +321,8 @@ export interface ChunkerOptions<Settings = object, Input = object> {
   /** Set if each sample is a text pair. */
   readonly arePairs?: true | undefined;
   readonly encoding?: string | undefined;
-  /** The data rules that a resumed run started with; absent for the current rules. */
-  readonly dataRules?: EarlierRules | undefined;
+  /** Language modeling only: set if no EOS token ends a document, and document separators are ordinary text. */
+  readonly omitsEos?: boolean | undefined;
   /** Yields samples that are evenly spaced over the training set. */
   readonly some: (most?: number) => AsyncIterable<Uint8Array>;
   /** Reads the samples of all splits. Default: `some`. */

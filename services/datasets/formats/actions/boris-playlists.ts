@@ -2,7 +2,6 @@
 // durations. BORIS 7 gives only the total length, so the videos are measured.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -36,7 +35,7 @@ interface Playlists {
 export async function borisPlaylists(events: readonly BorisEvent[], source: SegmentSource): Promise<Playlists> {
   const keyOf = ({ cell }: BorisEvent): string => `${cell('Observation id')} ${cell('Source')}`;
   const hasOnlyTotal = ({ cell }: BorisEvent) => cell('Source') === '' && secondsFrom(cell('Total length')) > 0;
-  const durations = await durationsOf(isReadBy(4, source.dataRules) ? [] : events.filter(hasOnlyTotal), source);
+  const durations = await durationsOf(events.filter(hasOnlyTotal), source);
   const playlists = new Map<string, Playlist>();
   const warnings: string[] = [];
   for (const [key, observation] of groupBy(events, keyOf)) {
@@ -44,7 +43,7 @@ export async function borisPlaylists(events: readonly BorisEvent[], source: Segm
     const videos = [
       ...new Set(observation.toSorted((one, other) => one.start - other.start).map(({ video }) => video)),
     ];
-    if (!hasOnlyTotal(first)) playlists.set(key, listedPlaylist(first, videos, source));
+    if (!hasOnlyTotal(first)) playlists.set(key, listedPlaylist(first, videos));
     const measured = videos.map((video) => ({ video, seconds: durations.get(video) ?? NaN }));
     const [total, sum] = [secondsFrom(first.cell('Total length')), sumOf(measured.map(({ seconds }) => seconds))];
     // A video that lasts as long as the observation has no predecessor.
@@ -66,13 +65,13 @@ export async function borisPlaylists(events: readonly BorisEvent[], source: Segm
 }
 
 /** Parses the first player's videos from values such as "player #1:a.mp4;b.mp4" and "10.0;20.0". */
-function listedPlaylist({ cell }: BorisEvent, videos: readonly string[], { dataRules }: SegmentSource): Playlist {
+function listedPlaylist({ cell }: BorisEvent, videos: readonly string[]): Playlist {
   const [files = [], seconds = []] = ['Source', 'Media duration (s)'].map((name) =>
     cell(name)
       .replace(/^player #\d+:|\|.*/g, '')
       .split(';'),
   );
-  const { basename } = isReadBy(4, dataRules) ? path.posix : path.win32;
+  const { basename } = path.win32;
   const renamed = videos.filter((video) => !files.includes(video));
   return files.map((file, i) => ({
     video: renamed.find((video) => basename(video) === basename(file)) ?? file,

@@ -1,7 +1,6 @@
 // Reads action segments from a BORIS table ("Export events → Aggregated events"). BORIS times start at the
 // observation's offset and run continuously across the videos of an observation.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { headOf } from '../records/read-text.ts';
 import { lastSecond, secondsFrom } from '../shared/times.ts';
@@ -82,7 +81,7 @@ async function withColumns(list: CsvRows, source: SegmentSource): Promise<CsvRow
     const values = row.values.map((value, i) => (value === 'None' && header[i]?.startsWith('Modifier') ? '' : value));
     const timeText = (seconds: number, written: string): string =>
       Number.isNaN(seconds) || seconds === secondsFrom(written) ? written : String(Number(seconds.toFixed(3)));
-    return partsOf(event, playlistOf(event), source).map(({ video, start, end }) => {
+    return partsOf(event, playlistOf(event)).map(({ video, start, end }) => {
       const times = [timeText(start, cell('Start (s)')), timeText(end, cell('Stop (s)'))];
       return { ...row, values: [...values, video, ...times, cell('Behavior')] };
     });
@@ -93,14 +92,14 @@ async function withColumns(list: CsvRows, source: SegmentSource): Promise<CsvRow
 type Part = Pick<BorisEvent, 'video' | 'start' | 'end'>;
 
 /** Divides a state among the videos that it spans, with times from the start of each. */
-function partsOf(event: Part, playlist: Playlist, { dataRules }: SegmentSource): Part[] {
+function partsOf(event: Part, playlist: Playlist): Part[] {
   const first = playlist.findIndex(({ video }) => video === event.video);
   if (first < 0) return [event];
   const before = playlist.slice(0, first).reduce((sum, { seconds }) => sum + seconds, 0);
   let [start, end] = [event.start - before, event.end - before];
   const parts: Part[] = [];
   for (const [i, { video, seconds }] of playlist.slice(first).entries()) {
-    const hasNext = first + i + 1 < playlist.length && seconds > 0 && !isReadBy(4, dataRules);
+    const hasNext = first + i + 1 < playlist.length && seconds > 0;
     const continues = hasNext && (end > lastSecond(seconds) || start >= seconds);
     if (!continues) return [...parts, { video, start, end }];
     if (start < seconds) parts.push({ video, start, end: seconds });

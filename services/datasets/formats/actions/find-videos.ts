@@ -1,12 +1,10 @@
 // Finds the video files that an annotation file refers to, and merges the rows of each video.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { storageOf } from '../../storage/mounts.ts';
 import { listedFiles } from '../joins/listed-files.ts';
-import { namesOf } from '../shared/find-file.ts';
 import type { Row } from '../tables/table-rows.ts';
 import type { ListedSegment, ListedVideo, SegmentSource } from './listed-video.ts';
 
@@ -48,16 +46,13 @@ export async function findVideos(
 
 /** Resolves names like the column of a clip table. */
 async function filesByName(listed: readonly string[], source: SegmentSource) {
-  const { file, dataset, dataRules } = source;
+  const { file, dataset } = source;
   const names = [...new Set(listed)];
   await storageOf(file).include(() => names.map((name) => path.resolve(path.dirname(file), name)));
   const rowOf = (name: string, line: number): Row => ({ values: [name], line });
   const table = { header: ['path'], rows: names.map(rowOf), file, column: 0, dataset, searchesMissing: true };
   const { find, searched } = listedFiles(table, source);
-  const spellingsOf = (name: string) => (isReadBy(4, dataRules) ? namesOf(name) : [name]);
-  const fileOf = (name: string, line: number) =>
-    spellingsOf(name).reduce<string | null>((found, one) => found ?? find(rowOf(one, line)), null);
-  return { files: new Map(names.map((name, line) => [name, fileOf(name, line)])), searched };
+  return { files: new Map(names.map((name, line) => [name, find(rowOf(name, line))])), searched };
 }
 
 function requireSame(first: FoundVideo, video: ListedVideo, list: string): void {

@@ -37,7 +37,7 @@ const ambiguousClass = 'Ambiguous';
 export const segmentDatabase = segmentFormat(
   'ActivityNet or THUMOS JSON',
   async (source) => {
-    const { file, ledger, dataRules } = source;
+    const { file, ledger } = source;
     const text = jsonFileNames.test(file) ? await textOf(file, source) : '';
     const json = databaseIn(text, file);
     if (!json) return null;
@@ -45,8 +45,7 @@ export const segmentDatabase = segmentFormat(
     const { database } = parsed;
     ledger.useFields(parsed, { used: ['database'], metadata: ['taxonomy'] }, file);
     const hasSplits =
-      !ledger.ignore.hasName('subset') &&
-      Object.values(database).every(({ subset = '' }) => splitNamed(subset, dataRules));
+      !ledger.ignore.hasName('subset') && Object.values(database).every(({ subset = '' }) => splitNamed(subset));
     const used = ['duration', 'duration_second', 'annotations', ...(hasSplits ? ['subset'] : [])];
     for (const [name, video] of Object.entries(database)) {
       ledger.useFields(video, { used, metadata: videoMetadata }, `${file}:${name}`);
@@ -60,7 +59,7 @@ export const segmentDatabase = segmentFormat(
         return { name: label === ambiguousClass ? ignored : label, start, end, location };
       });
       // ActivityNet's download script prefixes file names with "v_".
-      return { name, alias: `v_${name}`, set: splitNamed(subset, dataRules), seconds: duration, segments };
+      return { name, alias: `v_${name}`, set: splitNamed(subset), seconds: duration, segments };
     });
     return { ...withSplits(videos, source), misplaced: [] };
   },

@@ -1,7 +1,6 @@
 // Reads tables with one action segment per row: video path, start, end and class. A row with only a path declares a
 // video without actions.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { structureIn } from '../shared/cell-values.ts';
 import { splitNamed } from '../shared/split-names.ts';
@@ -45,7 +44,7 @@ export interface ToolColumns {
 
 /** Returns the videos and segments of a table. Throws DataInvalid. */
 export function segmentsOf(list: CsvRows, source: SegmentSource, tool?: ToolColumns): ListedVideos {
-  const { file, field, ledger, dataRules } = source;
+  const { file, field, ledger } = source;
   const columns = columnsOf(list, source);
   const { header, rows, separator, warnings = [] } = list;
   const seconds = header.findIndex((name) => durationColumns.has(timeKey(name)));
@@ -68,7 +67,7 @@ export function segmentsOf(list: CsvRows, source: SegmentSource, tool?: ToolColu
     labels: `column "${header[label]}", from "${header[timeRange.start]}" to "${header[timeRange.end]}" in seconds`,
     ...(split !== undefined && { splits: `column "${header[split]}"` }),
   });
-  const labelsOf = tool || isReadBy(4, dataRules) ? undefined : segmentLabels(list, label, source);
+  const labelsOf = tool ? undefined : segmentLabels(list, label, source);
   const reading = { columns, seconds, header, file, labelsOf };
   const misplaced: ListedVideos['misplaced'][number][] = [];
   const videos: ListedVideo[] = [];
@@ -92,9 +91,9 @@ type SegmentColumns = TableColumns & { readonly label: number; readonly timeRang
 
 /** Throws DataInvalid if a column is missing. */
 function columnsOf(list: CsvRows, source: SegmentSource): SegmentColumns {
-  const { file, field, of, group, columns: named, mayLackNamed, dataRules } = source;
+  const { file, field, of, group, columns: named, mayLackNamed } = source;
   const videoModality = { ...of, hasTimeRanges: true, canBeInline: false };
-  const found = findColumns(list, { file, field, of: videoModality, group, named, mayLackNamed, dataRules });
+  const found = findColumns(list, { file, field, of: videoModality, group, named, mayLackNamed });
   const { label, timeRange } = found;
   if (label === undefined || !timeRange) throw new ThawError('DataInvalid', `${file}: ${missingTimesMessage(list)}`);
   const mayGroup = field === 'spec.data.source' && group === undefined && found.likelyGroup === undefined;

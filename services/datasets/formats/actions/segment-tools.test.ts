@@ -334,16 +334,12 @@ test('start and end times in the metadata of a Label Studio task are not read as
   assert.deepEqual((await taken('min.json', [task])).lines, ['a.mp4 call 3-4']);
 });
 
-const byEarlierRules = (name: string) =>
-  loadSegments(path.join(folder, name), { of: { ...clipModality, secondsOf: async () => 100 }, dataRules: 4 });
-
 test('a label cell with several actions yields one segment per action', async () => {
   const table = (cell: string) => `path,start,end,label\nb.mp4,1,2,run\nb.mp4,3,4,call\na.mp4,5,6,"${cell}"`;
   assert.deepEqual((await taken('two.csv', table('run, fast'))).lines.slice(2), ['a.mp4 run, fast 5-6']);
   assertMessages((await taken('two.csv', table('run + call'))).warnings, [/^"run \+ call" counts as a class/]);
   for (const cell of ["['run', 'call']", 'run, call', 'run;call', 'run|call'])
     assert.deepEqual((await taken('two.csv', table(cell))).lines.slice(2), ['a.mp4 run 5-6', 'a.mp4 call 5-6']);
-  assert.deepEqual((await byEarlierRules('two.csv')).lines.slice(2), ['a.mp4 run|call 5-6']);
 });
 
 test('the error for segment times that are 60 times too large suggests a mix-up of hours and minutes', async () => {
@@ -358,7 +354,6 @@ test('a BORIS state event that spans several videos yields a segment in each', a
     `${header}\nplayer #1:a.mp4;b.mp4;v_c.mp4,100;100;100,a.mp4,sit,STATE,90,205`,
   );
   assert.deepEqual(lines, ['a.mp4 sit 90-100', 'b.mp4 sit 0-100', 'v_c.mp4 sit 0-5']);
-  assert.equal((await byEarlierRules('long.csv')).column.misplaced.length, 1);
 });
 
 test('a BORIS 7 export is rejected if the Total length column differs from the sum of video durations', async () => {

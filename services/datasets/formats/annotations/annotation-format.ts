@@ -2,7 +2,6 @@
 // format.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
@@ -84,13 +83,13 @@ async function sourceAt(
   dataPath: DataPath,
   given: ReaderOptions,
 ): Promise<AnnotationSource & Pick<FoundData, 'folder'>> {
-  const { labels, of, dataRules } = given;
+  const { labels, of } = given;
   const { field, location, isFile } = dataPath;
   const wanted = labelRules(labels).imageAnnotation ?? 'boxes';
-  const options = { ...given, field, wanted, isAsBefore: isReadBy(3, dataRules) } as const;
+  const options = { ...given, field, wanted } as const;
   if (isFile && !representsFolder(location))
     return { ...options, root: path.dirname(location), only: path.basename(location), files: [], images: [] };
-  const isNamed = isFile && /\.ya?ml$/.test(location) && !options.isAsBefore;
+  const isNamed = isFile && /\.ya?ml$/.test(location);
   const folder = isNamed ? await dataFolder(dataPath) : isFile ? dataPath.above : dataPath;
   const files = [...(await folder.listing()).files];
   const images = files.filter((file) => isSampleFile(of, file));

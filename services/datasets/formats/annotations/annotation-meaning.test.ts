@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { encodeCocoRle } from '@thaw/common/labels/coco-rle.ts';
 import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
@@ -36,7 +35,6 @@ const twoPoints = { keypoints: ['tip', 'tail'] };
 test('the COCO reader supports numeric strings and the nonstandard fields bbox_mode and ignore', async () => {
   const corners = await cocoWith({ bbox: ['10', '10', '20', '20'], iscrowd: '0', bbox_mode: 0 });
   assert.deepEqual(boxLines(await loadImages(corners)), ['a.jpg cat 10 10 20 20']);
-  assert.deepEqual(boxLines(await loadImages(corners, 'boxes', 4)), ['a.jpg cat 10 10 30 30']);
   await assert.rejects(loadImages(await cocoWith({ ignore: 1 })), /all marked as crowd/);
 });
 
@@ -106,7 +104,6 @@ test('YOLO pose labels are not mistaken for polygons if the dataset does not dec
   const found = await loadImages(folder);
   assert.deepEqual(boxLines(found), ['a.jpg cat 40 20 60 30', 'a.jpg cat 10 5 30 15']);
   assertMessages(found.warnings, [/2 keypoint annotations .*kpt_shape/]);
-  assert.equal(boxLines(await loadImages(folder, 'boxes', 4))[0], 'a.jpg cat 20 10 100 50');
 });
 
 const bndbox = '<bndbox><xmin>1</xmin><ymin>2</ymin><xmax>30</xmax><ymax>40</ymax></bndbox>';
@@ -116,7 +113,6 @@ const vocText = `<annotation><object><name>cat</name>${bndbox}</object>
 test('Pascal VOC: object elements with XML attributes are read', async () => {
   const folder = await folderWith({ 'a.xml': vocText });
   assert.deepEqual(boxLines(await loadImages(folder)), ['a.jpg cat 1 2 30 40', 'a.jpg ~dog 1 2 30 40']);
-  assert.deepEqual(boxLines(await loadImages(folder, 'boxes', 4)), ['a.jpg cat 1 2 30 40']);
   await assert.rejects(loadImages(await folderWith({ 'a.xml': vocText.slice(0, -30) })), /no complete <annotation>/);
 });
 
@@ -128,13 +124,9 @@ test('images listed in dev.txt form the validation set', async () => {
     'train.txt': 'a',
     'dev.txt': 'b',
   });
-  const setsOf = async (dataRules?: EarlierRules) =>
-    (await loadImages(folder, 'boxes', dataRules)).taken.map(({ set }) => set);
+  const { taken } = await loadImages(folder);
   assert.deepEqual(
-    [await setsOf(), await setsOf(4)],
-    [
-      ['train', 'validation'],
-      [undefined, undefined],
-    ],
+    taken.map(({ set }) => set),
+    ['train', 'validation'],
   );
 });

@@ -3,7 +3,6 @@
 // way.
 
 import { isDeepStrictEqual } from 'node:util';
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { Annotations } from '@thaw/common/labels/annotations.ts';
 import { background, ignoreIndex, type LabeledBox } from '@thaw/common/labels/label.ts';
@@ -21,7 +20,6 @@ export interface ConversionContext {
   readonly classes: ClassIndices;
   readonly mistakes: LabelMistakes;
   readonly wanted: AnnotationType;
-  readonly dataRules?: EarlierRules | undefined;
 }
 
 /** Converts the annotations of one image. `size` is the size after EXIF rotation. Throws DataInvalid. */
@@ -42,7 +40,7 @@ export function convertAnnotations(
     };
   }
   const from = labeledSize(image, size, { listed, mistakes });
-  const checksRuns = (wanted === 'masks' || wanted === 'outlines') && !isReadBy(4, fitting.dataRules);
+  const checksRuns = wanted === 'masks' || wanted === 'outlines';
   for (const object of listed.objects) {
     if (object.runs && checksRuns) requireRleSize(image, size, object.runs);
     const mistake = implausibility(object, size);

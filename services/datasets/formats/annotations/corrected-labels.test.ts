@@ -1,11 +1,8 @@
-// Annotations that data rules 3 read differently. A run that started under those rules keeps its labels.
+// Annotations that are easily misread: rotated boxes and 64-bit ids.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { indexDataset } from '../../index-dataset.ts';
 import { boxLines, loadImages, photograph } from './testing/load-images.ts';
 
 const size = { width: 10, height: 8 };
@@ -30,40 +27,37 @@ const longIds = coco({ image_id: '#9' })
   .replace('"id":1,"file_name"', '"id":1234567890123456789,"file_name"')
   .replace('"#9"', '1234567890123456789');
 
-const cases: readonly (readonly [what: string, file: string, text: string, now: string[], before?: string[]])[] = [
+const cases: readonly (readonly [what: string, file: string, text: string, lines: string[]])[] = [
   [
     'a rotated box in a CVAT COCO export',
     'result.json',
     coco({ segmentation: [], attributes: { occluded: false, rotation: 90 } }),
     ['cat 4 1 6 7'],
-    ['cat 2 3 8 5'],
   ],
   [
     'a polygon with a rotation attribute',
     'result.json',
     coco({ segmentation: [[2, 3, 8, 3, 8, 5]], attributes: { rotation: 90 } }),
     ['cat 2 3 8 5'],
-    ['cat 2 3 8 5'],
   ],
-  ['a rotated box in a CVAT Pascal VOC export', 'a.xml', voc('270.0'), ['cat 4 1 6 7'], ['cat 2 3 8 5']],
-  ['a box that was not rotated', 'a.xml', voc('0.0'), ['cat 2 3 8 5'], ['cat 2 3 8 5']],
+  ['a rotated box in a CVAT Pascal VOC export', 'a.xml', voc('270.0'), ['cat 4 1 6 7']],
+  ['a box that was not rotated', 'a.xml', voc('0.0'), ['cat 2 3 8 5']],
   [
     'a box that was rotated in X-AnyLabeling',
     'a.json',
     JSON.stringify({ imagePath: 'a.jpg', shapes }),
     ['dog 4 1 6 7', 'cat 4 1 6 7'],
-    ['dog 4 1 6 7'],
   ],
   ['a 64-bit image id', 'result.json', longIds, ['cat 2 3 8 5']],
 ];
 
-for (const [what, file, text, now, before] of cases) {
+for (const [what, file, text, lines] of cases) {
   test(`an annotation file with ${what} yields the correct box coordinates`, async (context) => {
     const root = await folderWith(context, { [file]: text, 'a.jpg': image });
-    const named = (lines: string[]): string[] => lines.map((line) => `a.jpg ${line}`);
-    assert.deepEqual(boxLines(await loadImages(root)), named(now));
-    if (before) assert.deepEqual(boxLines(await loadImages(root, 'boxes', 3)), named(before));
-    else await assert.rejects(loadImages(root, 'boxes', 3));
+    assert.deepEqual(
+      boxLines(await loadImages(root)),
+      lines.map((line) => `a.jpg ${line}`),
+    );
   });
 }
 
@@ -79,21 +73,4 @@ test('64-bit ids that differ only in their last digits identify different images
   }).replace(/"#(\d)"/g, '123456789012345678$1');
   await writeFiles(root, { 'result.json': text, 'a.jpg': image, 'b.jpg': image });
   assert.deepEqual(boxLines(await loadImages(root)), ['a.jpg dog 2 3 8 5']);
-});
-
-test('the dataset digest reflects that rotated Pascal VOC boxes are read differently than in older releases', async (context) => {
-  const root = await temporaryFolder(context);
-  const names = Array.from({ length: 12 }, (_, i) => `${i}`);
-  const files = names.flatMap((name) => [
-    [`${name}.jpg`, image],
-    [`${name}.xml`, voc('90.0')],
-  ]);
-  await writeFiles(root, Object.fromEntries(files));
-  const split = { kind: 'hash', train: 0.5, validation: 0.25, test: 0.25 } as const;
-  const digestBy = async (dataRules?: EarlierRules): Promise<string> => {
-    const directories = { baseDirectory: root, cacheDirectory: `${root}/.cache`, dataRules };
-    const found = await indexDataset({ source: 'file:.', split, of: imageModality, labels: 'boxes' }, directories);
-    return found.manifest.digest;
-  };
-  assert.notEqual(await digestBy(), await digestBy(3));
 });

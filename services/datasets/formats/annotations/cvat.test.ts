@@ -153,14 +153,10 @@ test('a CVAT image with a name such as mask_1.jpg is not mistaken for a segmenta
 test('CVAT files named train.xml and val.xml define the training and validation splits', async (context) => {
   const root = await folderWith(context, { 'images/a.jpg': image, 'images/b.jpg': image });
   await writeFiles(root, { 'train.xml': exported(['name="a.jpg"', box]), 'val.xml': exported(['name="b.jpg"', box]) });
-  const setsOf = async (rules?: 3): Promise<unknown> =>
-    (await loadImages(root, 'boxes', rules)).taken.map(({ set }) => set);
+  const { taken } = await loadImages(root);
   assert.deepEqual(
-    [await setsOf(), await setsOf(3)],
-    [
-      ['train', 'validation'],
-      [undefined, undefined],
-    ],
+    taken.map(({ set }) => set),
+    ['train', 'validation'],
   );
 });
 

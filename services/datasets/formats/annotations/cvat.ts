@@ -2,7 +2,6 @@
 // https://docs.cvat.ai/docs/other/xml_format.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { escaped } from '@thaw/common/text/escaped.ts';
 import { parseXml, type XmlElement } from '@thaw/common/text/xml.ts';
@@ -57,15 +56,15 @@ export const cvat = annotationFormat('CVAT', [cvatWriter], async (source) => {
   /** The raw XML of each image's shapes. Two files may list the same image. */
   const shapes = new Map<string, string>();
   const missing: string[] = [];
-  const { ledger, dataRules } = source;
+  const { ledger } = source;
   let searched: string | undefined;
   for (const list of lists) {
     const { location } = list;
-    requireImageExport(list, source);
+    requireImageExport(list);
     const finder = finderOf(list, source);
     accountForFile(list, ledger);
     // Datumaro writes one file per split, such as train.xml.
-    const fileSplit = source.isAsBefore ? undefined : splitNamed(path.basename(location, '.xml'), dataRules);
+    const fileSplit = splitNamed(path.basename(location, '.xml'));
     for (const { attributes, innerXml } of list.images) {
       const { name = '', subset = '' } = attributes;
       const written = path.posix.join(subset, name);
@@ -84,7 +83,7 @@ export const cvat = annotationFormat('CVAT', [cvatWriter], async (source) => {
         const objects = objectsIn(shapes.get(file) ?? '', `${location}: ${name}`, ledger);
         return { kind: 'objects', objects, ...(size.width > 0 && size.height > 0 && { size }) };
       };
-      const set = splitNamed(subset, dataRules) ?? commonSplitOfPath(id) ?? fileSplit ?? splitOfPath(id, dataRules);
+      const set = splitNamed(subset) ?? commonSplitOfPath(id) ?? fileSplit ?? splitOfPath(id);
       images.set(file, { id, file, location, set, read });
     }
   }
@@ -149,19 +148,19 @@ function candidateFiles({ only, files, images }: AnnotationSource): readonly str
 }
 
 /** Throws DataInvalid for a truncated file, or for "CVAT for video". */
-function requireImageExport({ location, root, images }: CvatFile, { dataRules }: AnnotationSource): void {
-  if (!isReadBy(4, dataRules)) for (const element of [root, ...root.children]) requireClosed(element, location);
+function requireImageExport({ location, root, images }: CvatFile): void {
+  for (const element of [root, ...root.children]) requireClosed(element, location);
   if (images.length > 0 || !root.children.some(({ tag }) => tag === 'track')) return;
   const expected = 'expected the "CVAT for images" export, which lists the same objects frame by frame';
   throw new ThawError('DataInvalid', `${location}: found "CVAT for video"; ${expected}`);
 }
 
 /** Exports store their images in `images`; project exports have one subfolder per subset there. */
-function finderOf(list: CvatFile, { root, images, dataRules }: AnnotationSource): FileFinder {
+function finderOf(list: CvatFile, { root, images }: AnnotationSource): FileFinder {
   const folder = path.dirname(list.location);
   const others = images.map((image) => path.join(root, image));
   const listed = () => list.images.map(({ attributes: { subset = '', name = '' } }) => path.posix.join(subset, name));
-  return new FileFinder({ folders: [path.join(folder, 'images'), folder], others, listed, dataRules });
+  return new FileFinder({ folders: [path.join(folder, 'images'), folder], others, listed });
 }
 
 function objectsIn(xml: string, location: string, ledger: InputLedger): ListedObject[] {

@@ -26,12 +26,12 @@ interface PerImageLabels extends Pick<ListedImages, 'skeletons'> {
 
 /** Lists the images. Images without labels are skipped with a warning. */
 export function imageList(source: AnnotationSource, options: PerImageLabels): ListedImages {
-  const { root, ledger, dataRules } = source;
+  const { root, ledger } = source;
   const {
     pairs,
     read,
     splitFiles = [],
-    setOf = (image) => splitOfPath(image, dataRules),
+    setOf = splitOfPath,
     isBackground = () => false,
     isInNone = () => false,
     ...more

@@ -1,7 +1,6 @@
 // Reads and writes LabelMe JSON: one file of shapes per image. Embedded image data is skipped.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pMapIterable } from 'p-map';
 import { z } from 'zod';
@@ -90,13 +89,9 @@ function accountForFlags(flags: unknown, file: string, ledger: InputLedger): voi
  */
 async function pairByImagePath(
   pairs: Pairs,
-  { root, dataRules }: AnnotationSource,
+  { root }: AnnotationSource,
 ): Promise<{ readonly pairs: Pairs; readonly others: string[] }> {
-  const finder = new FileFinder({
-    folders: [root],
-    dataRules,
-    others: pairs.images.map((file) => path.join(root, file)),
-  });
+  const finder = new FileFinder({ folders: [root], others: pairs.images.map((file) => path.join(root, file)) });
   const images = new Set(pairs.images);
   const pairedImages = new Set(pairs.labelled.map(({ image }) => image));
   const labelled = [...pairs.labelled];
@@ -121,7 +116,7 @@ function fieldOf(json: JsonScanner, key: string): unknown {
   return start === undefined || end === undefined ? undefined : json.parse(start, end, key);
 }
 
-async function objectsIn(file: string, { isAsBefore, dataRules, ledger }: AnnotationSource): Promise<ListedObjects> {
+async function objectsIn(file: string, { ledger }: AnnotationSource): Promise<ListedObjects> {
   const json = await openJson(file);
   ledger.useFields(json.preview(), fileFields, file);
   accountForFlags(fieldOf(json, 'flags'), file, ledger);
@@ -131,7 +126,7 @@ async function objectsIn(file: string, { isAsBefore, dataRules, ledger }: Annota
   const groups = new Map<string, number>();
   for (const [i, shape] of shapes.entries()) {
     const type = shape.shape_type ?? 'polygon';
-    const isLeftOut = (isAsBefore && type === 'rotation') || ledger.ignore.hasName(type);
+    const isLeftOut = ledger.ignore.hasName(type);
     const object = isLeftOut
       ? null
       : await shapeObject(shape).catch((cause: Error) => {
@@ -153,7 +148,7 @@ async function objectsIn(file: string, { isAsBefore, dataRules, ledger }: Annota
     ledger.useFields(fields, shapeFields, file);
     accountForFlags(fields.flags, file, ledger);
     // A partly occluded object consists of several polygons with one group id.
-    const isIgnored = fields.difficult === true && !isReadBy(4, dataRules);
+    const isIgnored = fields.difficult === true;
     addShape(objects, groups, isIgnored ? { ...object, isIgnored } : object, shape.group_id?.toString());
   }
   return { kind: 'objects', objects, ...(width > 0 && height > 0 && { size: { width, height } }) };

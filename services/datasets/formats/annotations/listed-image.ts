@@ -23,8 +23,6 @@ export interface AnnotationSource extends ReaderOptions {
    * polygons or RLE.
    */
   readonly wanted: AnnotationType;
-  /** Whether to follow the legacy data rules (version 3 or earlier), for a run that started under them. */
-  readonly isAsBefore: boolean;
   /** The dataset folder; image ids are paths relative to it. */
   readonly root: string;
   /** Paths of all files below the folder, in byte order. */

@@ -1,11 +1,10 @@
 // Pairs label files with images by file name and folder name, ignoring words such as "images" and "labels".
 
 import path from 'node:path';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import { commonNamesOnly, splitNamed } from '../shared/split-names.ts';
+import { commonSplitNamed, splitNamed } from '../shared/split-names.ts';
 
 export interface Pairs {
   readonly images: readonly string[];
@@ -59,16 +58,20 @@ export function pairFiles(images: readonly string[], labels: readonly string[]):
 }
 
 /** Returns the split that a folder in the path is named after, as in images/train2017 or obj_valid_data. */
-export function splitOfPath(file: string, dataRules?: EarlierRules): SplitName | undefined {
-  const words = wordsOf(path.posix.dirname(file));
-  const first = (rules?: EarlierRules) => words.map((word) => splitNamed(word, rules)).find((set) => set !== undefined);
+export function splitOfPath(file: string): SplitName | undefined {
   // In eval_data/train, the less common name is part of the dataset's name.
-  return first(commonNamesOnly) ?? first(dataRules);
+  return commonSplitOfPath(file) ?? firstSplitIn(file, splitNamed);
 }
 
 /** Like `splitOfPath`, without names such as dev and eval, which may have other meanings. */
 export function commonSplitOfPath(file: string): SplitName | undefined {
-  return splitOfPath(file, commonNamesOnly);
+  return firstSplitIn(file, commonSplitNamed);
+}
+
+function firstSplitIn(file: string, splitOf: typeof splitNamed): SplitName | undefined {
+  return wordsOf(path.posix.dirname(file))
+    .map(splitOf)
+    .find((set) => set !== undefined);
 }
 
 /**

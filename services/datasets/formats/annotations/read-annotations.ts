@@ -26,7 +26,7 @@ import { haveSplits } from './splits/predefined-splits.ts';
 /** Throws DataInvalid for invalid annotations, or if no image has an object to train on. */
 export async function readAnnotations(
   listed: ListedImages,
-  { root, field, of, wanted, ledger, mayMiss, dataRules, written }: AnnotationSource,
+  { root, field, of, wanted, ledger, mayMiss, written }: AnnotationSource,
 ): Promise<ListedSamples> {
   const samples = new SampleList(root);
   if (wanted === 'points') samples.skeleton = skeletonIn(listed, field);
@@ -56,7 +56,7 @@ export async function readAnnotations(
     const { id, file, set, group } = image;
     let regions: Annotations | null = null;
     try {
-      regions = labels && convertAnnotations(image, size, { listed: labels, classes, mistakes, wanted, dataRules });
+      regions = labels && convertAnnotations(image, size, { listed: labels, classes, mistakes, wanted });
     } catch (thrown) {
       reject(image, thrown);
     }

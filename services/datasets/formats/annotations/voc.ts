@@ -2,7 +2,6 @@
 // LabelMe variants and Roboflow's variant also contain polygons.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { escaped } from '@thaw/common/text/escaped.ts';
@@ -121,22 +120,20 @@ function withoutParts(element: XmlElement): XmlElement {
   return { ...element, children: element.children.filter(({ tag }) => tag !== 'part').map(withoutParts) };
 }
 
-function objectsIn(document: XmlElement, file: string, source: AnnotationSource): ListedObjects {
-  const { ledger, dataRules } = source;
+function objectsIn(document: XmlElement, file: string, { ledger }: AnnotationSource): ListedObjects {
   const root = findElement(document, 'annotation');
   if (root) ledger.useFields(fieldsOf(root), fileFields, file);
-  else if (!isReadBy(4, dataRules) && (document.children.length > 0 || document.text !== ''))
+  else if (document.children.length > 0 || document.text !== '')
     throw new ThawError('DataInvalid', `${file}: found no complete <annotation> element; expected Pascal VOC XML`);
   const size = sizeIn(findElement(document, 'size') ?? findElement(document, 'imagesize'));
   const first = firstPixel(document);
   const objects = findElements(document, 'object').flatMap((element, i) => {
-    if (Object.keys(element.attributes).length > 0 ? isReadBy(4, dataRules) : element.innerXml === '') return [];
-    if (!element.isClosed && isReadBy(4, dataRules)) return [];
+    if (Object.keys(element.attributes).length === 0 && element.innerXml === '') return [];
     const location = `${file}: object ${i + 1}`;
     requireClosed(element, location);
     accountForObject(element, file, ledger);
     const object = withoutParts(element);
-    return findText(object, 'deleted') === '1' ? [] : [objectIn(object, { first, location, source })];
+    return findText(object, 'deleted') === '1' ? [] : [objectIn(object, { first, location, ledger })];
   });
   return { kind: 'objects', objects, ...(size && { size }) };
 }
@@ -162,11 +159,10 @@ interface ObjectContext {
   /** Coordinate of the first pixel. */
   readonly first: 0 | 1;
   readonly location: string;
-  readonly source: AnnotationSource;
+  readonly ledger: InputLedger;
 }
 
-function objectIn(object: XmlElement, { first, location, source }: ObjectContext): ListedObject {
-  const { isAsBefore, dataRules, ledger } = source;
+function objectIn(object: XmlElement, { first, location, ledger }: ObjectContext): ListedObject {
   const difficult = ledger.ignore.hasName('object.difficult') ? '0' : findText(object, 'difficult');
   const name = findText(object, 'name') ?? '';
   const polygons = polygonsIn(object).map((points) => points.map((value) => value - first));
@@ -184,8 +180,8 @@ function objectIn(object: XmlElement, { first, location, source }: ObjectContext
   const box = [Math.min(x0, x1) - first, Math.min(y0, y1) - first, Math.max(x0, x1), Math.max(y0, y1)] as const;
   return {
     name,
-    isIgnored: isReadBy(4, dataRules) ? difficult === '1' : booleanIn(difficult) === true,
-    ...(hasBox && { edges: isAsBefore ? box : rotatedBoxBounds(box, rotationIn(object)) }),
+    isIgnored: booleanIn(difficult) === true,
+    ...(hasBox && { edges: rotatedBoxBounds(box, rotationIn(object)) }),
     ...(polygons.length > 0 && { polygons }),
   };
 }

@@ -2,7 +2,6 @@
 // keypoints follow the box. An image with a missing or empty label file is a background image.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { Keypoint } from '@thaw/common/labels/label.ts';
@@ -140,13 +139,13 @@ function objectsIn(text: string, image: ImageContext): ListedObject[] {
 const normalizedMax = 2;
 
 function objectIn(line: string, number: number, { file, classes, size, source, isPose }: ImageContext): ListedObject {
-  const { wanted, ledger, dataRules } = source;
+  const { wanted, ledger } = source;
   const refuse = (expected: string): never => {
     const shown = line.length > 60 ? `${line.slice(0, 60)}…` : line;
     throw new ThawError('DataInvalid', `${file}:${number}: found "${shown}"; expected ${expected}`);
   };
   const [label = -1, ...all] = line.split(/\s+/).map(Number);
-  const hasPoints = classes.points || (!isReadBy(4, dataRules) && hasKeypointsAfterBox(all, isPose));
+  const hasPoints = classes.points || hasKeypointsAfterBox(all, isPose);
   const normalized = hasPoints ? all.slice(0, 4) : all;
   if (all.length > normalized.length && wanted !== 'points') {
     const isMetadata = classes.points !== undefined && all.length === 4 + classes.points.count * classes.points.numbers;

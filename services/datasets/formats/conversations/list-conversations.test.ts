@@ -60,13 +60,9 @@ test('a group that holds 90% of the conversations is spread over several splits,
 });
 
 /** The lines of the conversations in the test set. */
-async function tested(context: TestContext, list: string, spec: Partial<DataSpec> = {}, dataRules?: 3) {
+async function tested(context: TestContext, list: string, spec: Partial<DataSpec> = {}) {
   const folder = await folderWith(context, { 'chat.jsonl': list });
-  const directories = {
-    baseDirectory: folder,
-    cacheDirectory: path.join(folder, 'cache'),
-    ...(dataRules && { dataRules }),
-  };
+  const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const data = { source: 'file:chat.jsonl', split, of: textModality, labels: 'replies', ...spec } as const;
   const { manifest } = await indexDataset(data, directories);
   return Array.from(manifest.sets.test.ids, (id) => Number(id.split(':')[1])).sort((a, b) => a - b);
@@ -79,7 +75,6 @@ test('conversations are assigned to splits by a field named split, or by the dat
   assert.deepEqual(await tested(context, usual), [1, 2]);
   const other = lines(40, (i) => ({ part: setOfLine(i) }));
   assert.deepEqual(await tested(context, other, { columns: { split: 'part' } }), [1, 2]);
-  assert.deepEqual(await tested(context, usual, {}, 3), await tested(context, other, {}, 3), 'by earlier rules');
 });
 
 test('a conversation with an invalid, missing or conflicting split value is rejected with its line number', async (context) => {

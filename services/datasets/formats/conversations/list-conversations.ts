@@ -1,15 +1,8 @@
 // Lists conversations in any supported chat format as samples. A sample stores its turns as JSON.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Fields } from '@thaw/common/text/parsed-fields.ts';
-import {
-  conversationFormats,
-  isConversation,
-  isLearned,
-  type Turn,
-} from '@thaw/tasks/modalities/texts/conversation.ts';
+import { conversationFormats, isConversation, isLearned } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { noGrouping } from '../../splits/likely-groups.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
@@ -21,9 +14,7 @@ import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
 import { isEmptyValue } from '../shared/cell-values.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { conversationGroups, type GroupKeys, longParagraphs } from './conversation-groups.ts';
-import { earlierConversation } from './earlier-conversations.ts';
 import { conversationReader } from './read-conversation.ts';
-import type { RecordSource } from './record-part.ts';
 
 const title = `JSONL, CSV or Parquet with conversations: ${conversationFormats}`;
 
@@ -53,10 +44,10 @@ async function listConversations(
   { location, field }: DataPath,
   options: ReaderOptions,
 ): Promise<SampleListing> {
-  const { group: named, columns, dataRules, ledger } = options;
+  const { group: named, columns, ledger } = options;
   const samples = new SampleList(location);
   const all = await readFiles(lists, samples, { ...options, field });
-  const found = isReadBy(3, dataRules) ? all : withSplitField(all, columns?.split, ledger);
+  const found = withSplitField(all, columns?.split, ledger);
   const isNamed = named !== undefined && named !== noGrouping;
   if (isNamed && found.every(({ group }) => group === undefined)) {
     const lacking = `no conversation in ${location} has the field "${named}"`;
@@ -76,7 +67,7 @@ async function listConversations(
       ...(offset !== undefined && { offset, bytes }),
       ...(set && { set }),
       ...(isNamed && group !== undefined && { group }),
-      ...(first && { likelyGroup: isReadBy(4, dataRules) ? locationOf(first) : prefix + first.id }),
+      ...(first && { likelyGroup: prefix + first.id }),
     });
     if (first) samples.likelyGroupSource = 'of conversations that share a group id or a long paragraph';
   }
@@ -89,9 +80,8 @@ async function readFiles(
   { misplaced }: SampleList,
   options: ReaderOptions & Pick<DataPath, 'field'>,
 ): Promise<ListedConversation[]> {
-  const { group: named, columns, dataRules, written, ledger } = options;
-  const isByEarlierRules = isReadBy(4, dataRules);
-  const read = isByEarlierRules ? readByEarlierRules : conversationReader(options);
+  const { group: named, columns, written, ledger } = options;
+  const read = conversationReader(options);
   const found: ListedConversation[] = [];
   for (const { file, name, set } of lists) {
     const fileType = csvFileNames.test(file) ? 'csv' : parquetFileNames.test(file) ? 'parquet' : undefined;
@@ -99,7 +89,7 @@ async function readFiles(
       ...options,
       expected: `expected ${title}`,
     })) {
-      const position = { file, line: isByEarlierRules ? line : (recordPosition ?? line) };
+      const position = { file, line: recordPosition ?? line };
       const id = `${name}:${position.line}`;
       const turns = ledger.parseRow(position, () =>
         read(object, { ledger, location: locationOf({ position }), fileType }),
@@ -130,12 +120,6 @@ async function readFiles(
     }
   }
   return found;
-}
-
-function readByEarlierRules(fields: Fields, { location }: RecordSource): readonly Turn[] {
-  const turns = earlierConversation(fields);
-  if (typeof turns === 'string') throw new ThawError('DataInvalid', `${location}: found ${turns}; expected ${title}`);
-  return turns;
 }
 
 function locationOf({ position: { file, line } }: Pick<ListedConversation, 'position'>): string {

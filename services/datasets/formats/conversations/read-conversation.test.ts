@@ -5,7 +5,6 @@ import { fc } from '../../../../test/support/fast-check.ts';
 import { parseConversation } from '../../testing/parse-conversation.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { isEmptyValue } from '../shared/cell-values.ts';
-import { earlierConversation } from './earlier-conversations.ts';
 import { conversationReader } from './read-conversation.ts';
 
 const [user, assistant] = ['user', 'assistant'] as const;
@@ -88,17 +87,34 @@ it('classification and question answering records are not mistaken for conversat
     assert.equal(isConversation(record), false, JSON.stringify(record));
 });
 
-it('ordinary conversations are parsed exactly as they were in older releases', () => {
-  for (const record of [
-    { messages: [said, { ...asked, weight: 0 }, { ...said, weight: 0 }, { ...asked, loss: false }, said] },
-    { instruction: 'Who is Ada?', input: 'Ada', output: '', system: ' ', history: [['a', 'b']] },
-    { prompt: 'Who?\nAda came.', completion: '[1]', context: 'Ada came.' },
-    {
-      tools: '[{"name": "find"}]',
-      messages: [{ role: 'system', content: '{"name": "find"}' }, asked, said, { role: 'tool', content: '1' }, said],
-    },
-  ])
-    assert.equal(JSON.stringify(parseConversation(record)), JSON.stringify(earlierConversation(record)));
+it('the JSON of ordinary conversations is stable, because dataset digests depend on it', () => {
+  const unlearned = (turn: object) => ({ ...turn, isLearned: false });
+  const withTool = [{ role: 'system', content: '{"name": "find"}' }, asked, said, { role: 'tool', content: '1' }, said];
+  for (const [record, turns] of [
+    [
+      { messages: [said, { ...asked, weight: 0 }, { ...said, weight: 0 }, { ...asked, loss: false }, said] },
+      [unlearned(said), unlearned(asked), unlearned(said), asked, said],
+    ],
+    [
+      { instruction: 'Who is Ada?', input: 'Ada', output: '', system: ' ', history: [['Who?', 'Ada.']] },
+      [
+        { role: 'system', content: ' ' },
+        asked,
+        said,
+        { role: user, content: 'Who is Ada?\n\nAda' },
+        { role: assistant, content: '' },
+      ],
+    ],
+    [
+      { prompt: 'Who?\nAda came.', completion: '[1]', context: 'Ada came.' },
+      [
+        { role: user, content: 'Who?\nAda came.' },
+        { role: assistant, content: '[1]' },
+      ],
+    ],
+    [{ tools: '[{"name": "find"}]', messages: withTool }, withTool],
+  ] as const)
+    assert.equal(JSON.stringify(parseConversation(record)), JSON.stringify(turns));
 });
 
 it('the context field of a chat record is appended to the prompt', () => {

@@ -65,7 +65,7 @@ function namesIn(record: RecordPart, { columns, mayLackNamed }: Options): Conver
   return { prompt: prompt ?? detected.turns ?? detected.prompt, answer: answer ?? detected.answer };
 }
 
-export function fieldsText({ fields }: Pick<RecordPart, 'fields'>): string {
+function fieldsText({ fields }: RecordPart): string {
   return `an object with ${Object.keys(fields).slice(0, namesShownMax).join(', ') || 'nothing'}`;
 }
 
@@ -189,7 +189,7 @@ function withTools(record: RecordPart, turns: Turn[]): Turn[] {
 }
 
 /** Links tool results, and excludes a greeting before the first user message from the loss. */
-export function completed(turns: readonly Turn[]): Turn[] {
+function completed(turns: readonly Turn[]): Turn[] {
   const firstUserTurn = turns.findIndex(({ role }) => role === 'user');
   return withLinkedResults(turns).map((turn, i) =>
     turn.role === assistantRole && (firstUserTurn < 0 || i < firstUserTurn) ? { ...turn, isLearned: false } : turn,

@@ -67,7 +67,7 @@ function isAlternating(items: unknown[]): items is string[] {
   return items.length % 2 === 0 && items.every((one) => typeof one === 'string') && !hasTurns(structureIn(items[0]));
 }
 
-export function alternatingTurns(texts: readonly string[]): Turn[] {
+function alternatingTurns(texts: readonly string[]): Turn[] {
   return texts.map((content, i) => ({ role: i % 2 === 0 ? 'user' : assistantRole, content }));
 }
 

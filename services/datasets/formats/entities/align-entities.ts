@@ -16,7 +16,7 @@ import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { identifiersIn, isWithinWord } from '@thaw/tasks/modalities/texts/word-segmentation.ts';
 import type { ListedEntity, ListedText } from './listed-text.ts';
 
-export interface AlignedEntity {
+interface AlignedEntity {
   /** The entity class, such as PER. */
   readonly name: string;
   /** String index of the entity's start in the normalized text that the model reads; `end` is exclusive. */

@@ -10,7 +10,6 @@ import { assertMessages } from '../../testing/assert-messages.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { unusedWarnings } from '../accounting/unused-warnings.ts';
 import { DataPath } from '../data-path.ts';
-import type { SampleReadOptions } from '../sample-format.ts';
 import { beginsWithTags, entities } from './list-entities.ts';
 
 interface Named {
@@ -25,7 +24,7 @@ interface Named {
 async function named(
   context: TestContext,
   list: string | readonly object[],
-  { file = 'a.jsonl', dataRules }: { readonly file?: string } & Pick<SampleReadOptions, 'dataRules'> = {},
+  { file = 'a.jsonl' }: { readonly file?: string } = {},
 ): Promise<Named> {
   const folder = await temporaryFolder(context);
   const content = typeof list === 'string' ? list : list.map((one) => JSON.stringify(one)).join('\n');
@@ -34,12 +33,7 @@ async function named(
   const add = (text: string) => ({ file, offset: texts.push(text), bytes: text.length });
   const dataPath = await DataPath.at(path.join(folder, file), 'spec.data.source');
   const ledger = new InputLedger();
-  const found = await entities.find(dataPath, {
-    ledger,
-    of: modalityOf('tokenClassification'),
-    written: { add },
-    dataRules,
-  });
+  const found = await entities.find(dataPath, { ledger, of: modalityOf('tokenClassification'), written: { add } });
   const { samples, warnings: own } = (await found?.read()) ?? assert.fail('found nothing');
   const warnings = [...own, ...unusedWarnings(ledger)];
   const names = Array.from(samples, ({ regions }, i) => {
@@ -205,22 +199,6 @@ test('invalid NER input is rejected with its location and the expected form', as
     ['id,name\n1,Ada\n', /per line.*or a table/, 'a.csv'],
   ] as const)
     await assert.rejects(named(context, list, { file: file ?? 'a.jsonl' }), { code: 'DataInvalid', message });
-});
-
-test('runs of older releases read NER data with the legacy parser', async (context) => {
-  const dataRules = 3;
-  const [emoji, plain] = counted((before) => [...before].length);
-  const nested = { text: ada, entities: [[0, 12, 'PER'], [0, 3, 'LOC']] }; // biome-ignore format: a table
-  const skipped = { data: { text: ada }, annotations: [{ was_cancelled: true, result: [] }, { result }] };
-  const { names } = await named(context, [emoji, plain, nested, skipped] as object[], { dataRules });
-  assert.deepEqual(names, [['PER 🙂 ', 'LOC to O'], ['PER wen', 'LOC '], ['PER Ada Lovelace', 'LOC Ada'], []]);
-  const tagged = [{ tokens: ['a', 'b', 'c'], tags: ['B-X', 'M-X', 'PER'] }];
-  assert.deepEqual((await named(context, tagged, { dataRules })).names, [['X a', 'X b', ' c']]);
-});
-
-test('runs of older releases can read CoNLL files', async (context) => {
-  const list = 'Ada B-PER\nLovelace I-PER\nsaw O\nRome B-LOC\n\n北 B-LOC\n京 I-LOC\n';
-  assert.deepEqual((await named(context, list, { file: 'a.conll', dataRules: 3 })).names, [both, ['LOC 北 京']]);
 });
 
 test('texts that were rejected or ignored in Prodigy are skipped', async (context) => {

@@ -1,7 +1,6 @@
 // Lists texts with named entities (NER) as samples. An entity is stored as a box of height 1 over character offsets, so
 // objects in images and entities in texts share one packed annotation format.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
@@ -13,7 +12,7 @@ import type { DataPath } from '../data-path.ts';
 import { classNameWarnings } from '../folders/class-names.ts';
 import { entityTasks } from '../label-studio/write-tasks.ts';
 import { type LabelWriter, labelOf, type SuggestedSample } from '../label-writer.ts';
-import { jsonFileNames, objectsOf } from '../records/json-objects.ts';
+import { jsonFileNames } from '../records/json-objects.ts';
 import { parquetFileNames } from '../records/parquet-file.ts';
 import { type RecordOptions, readRecords } from '../records/read-records.ts';
 import { textOf } from '../records/read-text.ts';
@@ -22,7 +21,6 @@ import { accountForOwnSplit, type SplitFile, splitFileFormat } from '../records/
 import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import { type AlignedText, EntityAligner } from './align-entities.ts';
-import { isEarlierConll, parseEarlierObject, readEarlierConll } from './earlier-entities.ts';
 import type { ListedText } from './listed-text.ts';
 import { expectedObject, hasEntities, parseEntityObject } from './read-entities.ts';
 import { entityTableLayout, hasWordColumns, readEntityTable } from './read-entity-table.ts';
@@ -89,7 +87,6 @@ type ParsedFile = {
 };
 
 async function listEntities(lists: readonly SplitFile[], dataPath: DataPath, options: ReaderOptions) {
-  if (isReadBy(3, options.dataRules)) return listByEarlierRules(lists, dataPath, options);
   const { ledger } = options;
   const all: ParsedFile[] = [];
   for (const list of lists) {
@@ -196,18 +193,6 @@ class EntitySamples {
     this.#samples.annotationClasses = [...this.#numbers.keys()];
     return this.#samples;
   }
-}
-
-async function listByEarlierRules(lists: readonly SplitFile[], { location }: DataPath, options: SampleReadOptions) {
-  const samples = new EntitySamples(location, options);
-  for (const list of lists) {
-    const text = await textOf(list.file, options);
-    const texts = isEarlierConll(text)
-      ? readEarlierConll(text)
-      : Array.from(objectsOf(text, list.file), ({ object, line }) => parseEarlierObject(object, line));
-    for (const one of texts) samples.add(list, one, one);
-  }
-  return { samples: samples.done(), warnings: [] };
 }
 
 /** Returns one line per word, with its BIO tag. An identifier is one word, unless an entity starts or ends inside it. */

@@ -1,7 +1,6 @@
 // Reads NER samples from JSON objects: exports of Label Studio, Doccano and Prodigy, the output of spaCy and Hugging
 // Face datasets, and tagged words.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { OffsetConvention } from '@thaw/common/text/characters.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -32,8 +31,7 @@ export function hasEntities(object: Fields): boolean {
  * Extracts the NER fields. Tokens count as words only if they are scalars: some tools also write token objects with
  * offsets.
  */
-function fieldsIn(object: Fields, { columns: named, dataRules }: Partial<EntityOptions> = {}) {
-  const columns = isReadBy(4, dataRules) ? undefined : named;
+function fieldsIn(object: Fields, { columns }: Partial<EntityOptions> = {}) {
   const nameIn = (record: Fields, ...names: readonly (string | undefined)[]): string =>
     names.find((name) => name !== undefined && (record[name] ?? undefined) !== undefined) ?? '';
   const tokensName = nameIn(
@@ -68,7 +66,7 @@ function onlyTextField(data: Fields): string | undefined {
   return names.length === 1 ? names[0] : undefined;
 }
 
-export type EntityOptions = Pick<ReaderOptions, 'ledger' | 'columns' | 'group' | 'dataRules'>;
+export type EntityOptions = Pick<ReaderOptions, 'ledger' | 'columns' | 'group'>;
 
 /** Other notations of the same text, the syntactic layers of CoNLL-2003, and Prodigy's decision. */
 const metadata = ['text', 'tokens', 'pos_tags', 'chunk_tags', 'langs', 'answer', '_is_binary'];

@@ -3,7 +3,6 @@ import { chmod, mkdir, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { textColumn } from '@thaw/common/data/columns.ts';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listSamplesAt } from '../../list-samples.ts';
@@ -168,8 +167,8 @@ test('a test/ folder that contains class subfolders is read as the test set, not
     'test/cat/2.png': '',
     'test/dog/2.png': '',
   });
-  const read = async (dataRules?: EarlierRules) => {
-    const { samples, warnings } = await listSamplesAt(root, field, { of: imageModality, dataRules });
+  const read = async () => {
+    const { samples, warnings } = await listSamplesAt(root, field, { of: imageModality });
     return { found: samples.map(({ id, label, set }) => `${id} ${label} ${set}`), warnings: warnings.join() };
   };
   const { found, warnings } = await read();
@@ -180,11 +179,6 @@ test('a test/ folder that contains class subfolders is read as the test set, not
     'test/dog/2.png dog test',
   ]);
   assert.equal(warnings, '');
-  const before = ['cat/1.png cat', 'dog/1.png dog', 'test/cat/2.png test', 'test/dog/2.png test'];
-  assert.deepEqual(
-    (await read(3)).found,
-    before.map((line) => `${line} undefined`),
-  );
   await writeFiles(root, { 'test/3.png': '' });
   const mixed = await read();
   assert.equal(mixed.found.at(-1), 'test/dog/2.png test undefined');

@@ -2,7 +2,6 @@
 // without samples.
 
 import path from 'node:path';
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -32,13 +31,13 @@ export const folderWriter: LabelWriter = {
 export const classFolder: SampleFormat = {
   title: 'one folder per class',
   writers: [folderWriter],
-  async find(options, { of, dataRules, ledger, group }) {
+  async find(options, { of, ledger, group }) {
     if (options.isFile) return null;
     const { location: root, field } = options;
     const read = async (): Promise<SampleListing> => {
       const listing = await options.listing();
       const animations = new Set((await animatedClips(root, listing.files, of)).map((file) => path.join(root, file)));
-      return readClassFolders(listing, { root, field, of, dataRules, ledger, group, animations });
+      return readClassFolders(listing, { root, field, of, ledger, group, animations });
     };
     return { read, files: async () => (await read()).samples.files };
   },
@@ -52,7 +51,6 @@ interface FolderOptions {
   readonly field: string;
   readonly of: SampleFiles;
   readonly ledger: InputLedger;
-  readonly dataRules: EarlierRules | undefined;
   /** Absolute paths of the animated images that are samples too. */
   readonly animations?: ReadonlySet<string>;
   /** The job's `data.split.group`. */
@@ -74,7 +72,7 @@ export function readClassFolders(listing: FolderListing, options: FolderOptions)
 }
 
 function readClasses(listing: FolderListing, options: FolderOptions): SampleListing {
-  const { root, field, of, dataRules, ledger, animations } = options;
+  const { root, field, of, ledger, animations } = options;
   const classes = listing.folders.filter((folder) => !folder.includes('/'));
   const samples = new SampleList(root);
   /** The files of each class that are not samples. */
@@ -94,15 +92,13 @@ function readClasses(listing: FolderListing, options: FolderOptions): SampleList
   const empty = [...skippedByClass]
     .filter(([label]) => !nonEmptyClasses.has(label))
     .map(([label, others]) => (others.length === 0 ? `"${label}"` : `"${label}" (${fileKinds(others)})`));
-  const sets = field === sourceField ? findSplitFolders(classes, samples.ids, dataRules) : null;
+  const sets = field === sourceField ? findSplitFolders(classes, samples.ids) : null;
   if (sets?.has('train')) return readSplits(sets, listing, options);
   rejectSplitFolders(classes, samples.ids, { root, field });
   if (samples.length > 0 && empty.length === 0) {
     const frames = isFrameFolder(samples.ids.at(0)) ? ', with one folder of frames per clip' : '';
     ledger.describe({ format: classFolder.title + frames, labels: 'the folder names' });
-    // Under data rules 3 and earlier, split folders next to the class folders count as classes.
-    const siblings =
-      field === sourceField && !isReadBy(3, dataRules) ? siblingSplits(classes, samples.ids, dataRules) : new Map();
+    const siblings = field === sourceField ? siblingSplits(classes, samples.ids) : new Map();
     if (siblings.size > 0) return withSplits(samples, { ledger, sets: siblings, root });
     return { samples, warnings: splitNameWarnings(listing.folders) };
   }

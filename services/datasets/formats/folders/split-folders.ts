@@ -3,10 +3,9 @@
 
 import path from 'node:path';
 import type { Column } from '@thaw/common/data/columns.ts';
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { commonNamesOnly, splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
+import { commonSplitNamed, splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
 
 interface FolderLocation {
   readonly root: string;
@@ -16,7 +15,7 @@ interface FolderLocation {
 
 /** Throws DataInvalid with a remedy if the would-be class `folders` are splits. `ids` are their samples. */
 export function rejectSplitFolders(folders: readonly string[], ids: Column<string>, location: FolderLocation): void {
-  const sets = findSplitFolders(folders, ids, commonNamesOnly);
+  const sets = findSplitFolders(folders, ids, { commonNamesOnly: true });
   if (!sets) return;
   const { root } = location;
   const sourceOf = (folder: string) => `file:${path.join(root, folder)}`;
@@ -28,19 +27,19 @@ export function rejectSplitFolders(folders: readonly string[], ids: Column<strin
   );
 }
 
-/** Returns the folder of each split; null if the folders are classes. */
+/** Returns the folder of each split; null if the folders are classes. `commonNamesOnly` leaves out names such as dev. */
 export function findSplitFolders(
   folders: readonly string[],
   ids: Column<string>,
-  dataRules?: EarlierRules,
+  { commonNamesOnly = false } = {},
 ): ReadonlyMap<SplitName, string> | null {
   const sets = new Map<SplitName, string>();
   for (const folder of folders) {
-    const set = splitInName(folder, commonNamesOnly);
+    const set = splitInName(folder, commonSplitNamed);
     if (set && !sets.has(set)) sets.set(set, folder);
   }
   // The less common names, such as dev, can be classes. They are splits only next to train and if they contain classes.
-  const others = sets.has('train') && !isReadBy(4, dataRules) ? splitsOfFiles(folders) : null;
+  const others = sets.has('train') && !commonNamesOnly ? splitsOfFiles(folders) : null;
   for (const [folder, set] of others ?? []) {
     const isFree = !sets.has(set) && ![...sets.values()].includes(folder);
     if (isFree && classesWithin(folder, ids).names.length > 1) sets.set(set, folder);
@@ -65,15 +64,11 @@ export function findSplitFolders(
  * Finds split folders that are siblings of the class folders and contain the same classes, such as test/cat next to cat
  * and dog. Returns the splits by folder name.
  */
-export function siblingSplits(
-  folders: readonly string[],
-  ids: Column<string>,
-  dataRules?: EarlierRules,
-): ReadonlyMap<string, SplitName> {
+export function siblingSplits(folders: readonly string[], ids: Column<string>): ReadonlyMap<string, SplitName> {
   const classes = new Set(folders);
   const found = new Map<string, SplitName>();
   for (const folder of folders) {
-    const set = heldOutSplitNamed(folder, dataRules);
+    const set = heldOutSplitNamed(folder);
     if (set) found.set(folder, set);
   }
   for (const id of found.size === 0 ? [] : ids) {
@@ -99,8 +94,8 @@ export function splitNameWarnings(folders: readonly string[]): string[] {
 }
 
 /** Returns the held-out split that a folder is named after, as in test or test_images. "train" can be a real class. */
-function heldOutSplitNamed(folder: string, dataRules?: EarlierRules): SplitName | undefined {
-  const set = splitNamed(folder.replace(/[ _-]?(set|data|images?|imgs?|pictures|photos)$/i, ''), dataRules);
+function heldOutSplitNamed(folder: string): SplitName | undefined {
+  const set = splitNamed(folder.replace(/[ _-]?(set|data|images?|imgs?|pictures|photos)$/i, ''));
   return set === 'train' ? undefined : set;
 }
 

@@ -2,7 +2,6 @@
 // there: then the rows are matched to the dataset's files by name.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { kindOf, resolveListed } from '../../storage/mounts.ts';
 import { isSampleFile } from '../data-path.ts';
 import type { ReaderOptions } from '../sample-format.ts';
@@ -46,13 +45,10 @@ export interface ListingTable extends Pick<CsvRows, 'header' | 'rows'> {
 /** Number of evenly spaced rows whose paths are tried as they are written. */
 const probedRows = 200;
 
-export function listedFiles(
-  table: ListingTable,
-  { of, dataRules, ledger }: Pick<ReaderOptions, 'of' | 'dataRules' | 'ledger'>,
-): ListedFiles {
+export function listedFiles(table: ListingTable, { of, ledger }: Pick<ReaderOptions, 'of' | 'ledger'>): ListedFiles {
   const { file, column, searchesMissing } = table;
   const folder = path.dirname(file);
-  const spellings = new FileSpellings(isReadBy(3, dataRules) ? undefined : of.extensions);
+  const spellings = new FileSpellings(of.extensions);
   const animations = of.animationExtensions && new FileSpellings(of.animationExtensions);
   const at = (name: string): string | null => {
     const written = resolveListed(folder, name);
@@ -84,7 +80,6 @@ export function listedFiles(
     find: ({ values }: Row) => asWritten(values[column]) ?? addressed(values[column]),
     searched: folder,
   };
-  if (isReadBy(4, dataRules)) return direct;
   const probed = spread([...cellsOf(table.rows, column)], probedRows);
   const present = probed.filter(asWritten).length;
   if (searchesMissing ? [...cellsOf(table.rows, column)].every(asWritten) : 2 * present >= probed.length)

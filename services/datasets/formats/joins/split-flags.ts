@@ -2,7 +2,6 @@
 // testing or 0 for neither.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
@@ -20,7 +19,7 @@ const splitsByFlag: Readonly<Record<string, SplitName>> = { 1: 'train', 2: 'test
 export const splitFlags: SampleFormat = {
   title: 'class folders with a split file per class',
   async find(dataPath, options) {
-    if (dataPath.isFile || options.of.canBeInline || isReadBy(4, options.dataRules)) return null;
+    if (dataPath.isFile || options.of.canBeInline) return null;
     const all: SplitFile[] = [];
     for (const name of (await dataPath.listing()).files)
       if (name.endsWith('.txt') && listName.test(name))

@@ -32,8 +32,8 @@ async function listAnswers(
   { location, field }: DataPath,
   options: ReaderOptions,
 ): Promise<SampleListing> {
-  const { written, dataRules, isUnlabeled = false, ledger } = options;
-  const reading = { needsAnswers: !isUnlabeled, dataRules };
+  const { written, isUnlabeled = false, ledger } = options;
+  const reading = { needsAnswers: !isUnlabeled };
   const found: (RecordRoles & { readonly list: SplitFile; readonly question: ListedQuestion })[] = [];
   const [splitField] = roleFields(options);
   for (const list of lists) {

@@ -49,19 +49,10 @@ test('answer offsets stay correct in a context with emoji and CRLF line endings'
 
 test('answer_start may count code points, UTF-16 code units or graphemes', () => {
   const family = 'One.\r\n👩‍👩‍👧 Two. Three.';
-  for (const [start, isOld] of [
-    [17, true],
-    [20, true],
-    [12, false],
-    [16, false],
-    [19, false],
-  ] as const) {
+  for (const start of [17, 20, 12, 16, 19]) {
     const text = JSON.stringify({ question, context: family, answers: { text: ['Three'], answer_start: [start] } });
-    const found = [undefined, 3].map((dataRules) => {
-      const [one] = readQuestions(text, 'a.json', { needsAnswers: true, dataRules: dataRules as 3 | undefined });
-      return answersOf(one as ListedQuestion);
-    });
-    assert.deepEqual(found, [['Three'], isOld ? ['Three'] : []], `${start}`);
+    const [one] = readQuestions(text, 'a.json', { needsAnswers: true });
+    assert.deepEqual(answersOf(one as ListedQuestion), ['Three'], `${start}`);
   }
 });
 

@@ -1,7 +1,6 @@
 // Reads questions from SQuAD files, or one per record as in Hugging Face datasets and spreadsheets. An answer is a span
 // of the context, and is valid only if it occurs at the given offset.
 
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { offsetConventions, offsetConverter } from '@thaw/common/text/characters.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
@@ -34,8 +33,6 @@ const expected =
 export interface QuestionOptions {
   /** False for inference, where questions have no answers. */
   readonly needsAnswers: boolean;
-  /** The data rules that a resumed run started with. */
-  readonly dataRules?: EarlierRules | undefined;
 }
 
 /** Flattens a SQuAD file to questions with the fields of their paragraphs and articles; null for another format. */
@@ -61,16 +58,15 @@ const headCharacters = 1000;
 export function questionOf(
   fields: Fields,
   { file, position }: QuestionLocation,
-  reading: QuestionOptions,
+  { needsAnswers }: QuestionOptions,
 ): ListedQuestion {
-  const { needsAnswers, dataRules } = reading;
   const { question, context = fields.text } = fields;
   const refuse = (found: string): never => {
     throw new ThawError('DataInvalid', `${file}:${position}: found ${found}; ${expected}`);
   };
   if (typeof question !== 'string' || question.trim() === '') return refuse('no question');
   if (typeof context !== 'string' || context.trim() === '') return refuse('a question without a context');
-  const isImpossible = isReadBy(4, dataRules) ? fields.is_impossible === true : booleanIn(fields.is_impossible);
+  const isImpossible = booleanIn(fields.is_impossible);
   const listed = isImpossible ? [] : answersIn(fields);
   if (needsAnswers && listed === null) return refuse('a question without answers');
   // Datasets normalize line endings to \n. Inference does not, because returned offsets refer to the caller's context.
@@ -78,8 +74,7 @@ export function questionOf(
   const shown = linesOf(context);
   const text = joinQuestion(question, shown);
   const offset = text.length - shown.length;
-  const units = isReadBy(3, dataRules) ? offsetConventions.slice(0, 2) : offsetConventions;
-  const indicesOf = units.map((counting) => offsetConverter(context, counting));
+  const indicesOf = offsetConventions.map((counting) => offsetConverter(context, counting));
   const startsOf = (start: number): number[] => indicesOf.flatMap((indexOf) => indexOf(start) ?? []);
   const found = (listed ?? []).map((one) => findAnswer(one, context, { linesOf, startsOf }));
   const answers = found.flatMap((one) => (typeof one === 'string' ? [] : [one]));

@@ -13,7 +13,7 @@ export const csvFileNames = /\.[ct]sv$/i;
 /** Match the names of files with records, in order of preference. */
 export const recordFileNames = [jsonFileNames, parquetFileNames, csvFileNames];
 
-export interface RecordOptions extends Pick<ReaderOptions, 'of' | 'encoding' | 'dataRules' | 'ledger'> {
+export interface RecordOptions extends Pick<ReaderOptions, 'of' | 'encoding' | 'ledger'> {
   /** The job field to name in errors. */
   readonly field: string;
   /** The remedy for a line that is not a record. */

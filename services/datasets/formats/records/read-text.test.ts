@@ -25,9 +25,4 @@ test('JSONL files named after splits define the splits', async (context) => {
   assert.deepEqual(await setsWith('more.jsonl'), ['validation', 'train']);
   const reading = { of: textModality, labels: 'replies' } as const;
   assert.match((await listSamplesAt(folder, 'data', reading)).warnings.join(), /^not used: the file more\.jsonl;/);
-  const { samples } = await listSamplesAt(folder, 'data', { ...reading, dataRules: 4 });
-  assert.deepEqual(
-    samples.map(({ set }) => set),
-    [undefined, undefined, undefined],
-  );
 });

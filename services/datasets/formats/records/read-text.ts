@@ -1,6 +1,5 @@
 // Reads the text of a dataset file.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { knownFile } from '@thaw/common/text/known-files.ts';
@@ -8,17 +7,14 @@ import { readFile, storageOf } from '../../storage/mounts.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 
 /** Reads a file and normalizes its line endings to \n. Throws DataInvalid. */
-export async function textOf(
-  file: string,
-  { encoding, dataRules }: Pick<SampleReadOptions, 'encoding' | 'dataRules'> = {},
-): Promise<string> {
+export async function textOf(file: string, { encoding }: Pick<SampleReadOptions, 'encoding'> = {}): Promise<string> {
   const bytes = await readFile(file);
   const other = knownFile(bytes);
   if (other) {
     const remedy = other.remedy ?? 'expected JSON, JSONL, CSV or a .parquet file';
     throw new ThawError('DataInvalid', `${file}: found ${other.what}; ${remedy}`);
   }
-  const text = decodeText(bytes, encoding, { areRows: !isReadBy(3, dataRules) });
+  const text = decodeText(bytes, encoding, { areRows: true });
   if (typeof text === 'string') return text.replace(/\r\n?/g, '\n');
   throw new ThawError('DataInvalid', `${file}: found ${text.found}; expected UTF-8, or set spec.data.encoding`);
 }

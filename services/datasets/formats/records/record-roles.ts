@@ -1,6 +1,5 @@
 // Reads the split and group fields of NER and question-answering records.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { noGrouping } from '../../splits/likely-groups.ts';
@@ -14,7 +13,7 @@ export interface RecordRoles {
   readonly group?: string | undefined;
 }
 
-type RoleOptions = Pick<SampleReadOptions, 'columns' | 'group' | 'dataRules'>;
+type RoleOptions = Pick<SampleReadOptions, 'columns' | 'group'>;
 
 /** Returns the names of the split field and of the group field, if the job sets one. */
 export function roleFields({ columns, group }: RoleOptions): readonly [split: string, ...group: string[]] {
@@ -22,7 +21,6 @@ export function roleFields({ columns, group }: RoleOptions): readonly [split: st
 }
 
 export function rolesOf(record: Fields, options: RoleOptions): RecordRoles {
-  if (isReadBy(4, options.dataRules)) return {};
   const [split, group] = roleFields(options).map((name) => (isEmptyValue(record[name]) ? undefined : record[name]));
   return { ...(split !== undefined && { split }), ...(group !== undefined && { group: String(group) }) };
 }

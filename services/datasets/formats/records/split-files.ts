@@ -1,7 +1,6 @@
 // Selects the files of a dataset that is one file, or a folder with one or more files for each split.
 
 import path from 'node:path';
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleListing } from '../../sample-list.ts';
@@ -25,22 +24,17 @@ export interface SplitFile {
  * Returns the files at a path. In a folder, the first of `patterns` that matches any file selects them, so that a
  * dataset that is stored in two file types is read once. A single file may have any name. Throws DataInvalid.
  */
-export async function splitFilesAt(
-  dataPath: DataPath,
-  patterns: readonly RegExp[],
-  dataRules?: EarlierRules,
-): Promise<SplitFile[]> {
+export async function splitFilesAt(dataPath: DataPath, patterns: readonly RegExp[]): Promise<SplitFile[]> {
   const { isFile, location } = dataPath;
   if (isFile) return [{ file: location, name: path.basename(location) }];
-  const isByEarlierRules = isReadBy(4, dataRules);
   const all: string[] = [];
   for (const name of (await dataPath.listing()).files) {
     const isCandidate = patterns.some((pattern) => pattern.test(name));
-    if (isCandidate && (isByEarlierRules ? !name.includes('/') : !isMetadataFile(name))) all.push(name);
+    if (isCandidate && !isMetadataFile(name)) all.push(name);
   }
   const byType = patterns.map((pattern) => all.filter((name) => pattern.test(name)).sort());
-  const names = isByEarlierRules ? (byType.find(({ length }) => length > 0) ?? []) : datasetFiles(byType);
-  const splits = (isByEarlierRules ? earlierSplitsOf : splitsOfFiles)(names);
+  const names = datasetFiles(byType);
+  const splits = splitsOfFiles(names);
   const chosen = [...(splits?.keys() ?? names)];
   requireOneDataset(chosen, dataPath);
   return chosen.map((name) => ({ file: path.join(location, name), name, set: splits?.get(name) }));
@@ -84,17 +78,6 @@ function requireOneDataset(names: readonly string[], { field, location }: DataPa
   if (other === undefined) return;
   const found = `found data files in several folders, such as ${one || '.'} and ${other || '.'}`;
   throw new ThawError('DataInvalid', `${field}: ${location}: ${found}; expected the path of one folder or file`);
-}
-
-/** Data rules 4 and earlier use file names only if each has a split. */
-function earlierSplitsOf(names: readonly string[]): ReadonlyMap<string, SplitName> | null {
-  const splits = new Map<string, SplitName>();
-  for (const name of names) {
-    const words = name.split(/[^A-Za-z]+/).map((word) => (word === 'dev' ? 'validation' : splitNamed(word, 4)));
-    const set = words.find((one) => one !== undefined);
-    if (set) splits.set(name, set);
-  }
-  return names.length > 1 && splits.size === names.length ? splits : null;
 }
 
 /** Declares the files as read, and their names as the source of the splits. */
@@ -142,7 +125,7 @@ export function splitFileFormat({ names, read, ...format }: SplitFileFormat): Sa
   return {
     ...format,
     async find(dataPath, options) {
-      const files = await splitFilesAt(dataPath, names, options.dataRules);
+      const files = await splitFilesAt(dataPath, names);
       if (files.length === 0) return null;
       useSplitFiles(files, options.ledger);
       const readAll = async () => {

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { folderWith, temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { FileFinder } from './find-file.ts';
 
-async function search(context: TestContext, files: string, listed: readonly string[], dataRules?: EarlierRules) {
+async function search(context: TestContext, files: string, listed: readonly string[]) {
   const root = await folderWith(context, Object.fromEntries(files.split(' ').map((file) => [file, ''])));
   const extensions = new Set(['.mp4']);
-  const finder = new FileFinder({ folders: [root], below: root, extensions, listed: () => listed, dataRules });
+  const finder = new FileFinder({ folders: [root], below: root, extensions, listed: () => listed });
   const found = listed.map((name) => finder.find(name)?.slice(root.length + 1) ?? '-').join(' ');
   return { found, searched: finder.searched.replaceAll(root, 'ROOT') };
 }
@@ -37,7 +36,6 @@ test('a file is not used as a fallback for two different listed paths, such as 1
   const listed = ['1/a.mp4', '2/a.mp4'];
   const searched = 'ROOT and its subfolders, where 1/a.mp4 and 2/a.mp4 both match ROOT/a.mp4';
   assert.deepEqual(await search(context, 'a.mp4', listed), { found: '- -', searched });
-  assert.equal((await search(context, 'a.mp4', listed, 4)).found, 'a.mp4 a.mp4');
 });
 
 test('an image listed under a wrong folder is found by its file name if only one file has that name', async (context) => {

@@ -2,7 +2,6 @@
 // other folders or with a prefix on the file name. A path that exists as written always wins.
 
 import path from 'node:path';
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { drawingsMarkName, readMarks } from '../../own-outputs/output-marks.ts';
 import { kindOf, resolveListed, storageOf } from '../../storage/mounts.ts';
 import { type Entry, isSystemEntry } from '../../storage/storage.ts';
@@ -19,7 +18,6 @@ export interface SearchPaths {
   readonly extensions?: ReadonlySet<string>;
   /** Returns all listed paths, so that two of them are never taken for one file. Called after the first miss. */
   readonly listed?: () => Iterable<string>;
-  readonly dataRules?: EarlierRules | undefined;
 }
 
 interface Match {
@@ -37,7 +35,6 @@ interface Claim {
 export class FileFinder {
   readonly #spellings: FileSpellings;
   readonly #paths: SearchPaths;
-  readonly #isByEarlierRules: boolean;
   /** The candidates by each suffix of their paths; null if the suffix is ambiguous. */
   #bySuffix: Map<string, string | null> | undefined;
   /** The candidates by uploadedName(); null if the name is ambiguous. */
@@ -50,9 +47,7 @@ export class FileFinder {
 
   constructor(paths: SearchPaths) {
     this.#spellings = new FileSpellings(paths.extensions);
-    this.#isByEarlierRules = isReadBy(4, paths.dataRules);
-    const below = this.#isByEarlierRules ? undefined : paths.below;
-    this.#paths = { ...paths, below, folders: [...new Set(paths.folders)] };
+    this.#paths = { ...paths, folders: [...new Set(paths.folders)] };
   }
 
   /** Where files were looked for, as a phrase to follow "searched". */
@@ -68,7 +63,7 @@ export class FileFinder {
   /** Returns the file's absolute path; null if it is missing or ambiguous. */
   find(name: string): string | null {
     const match = this.#inexact.get(name) ?? this.#match(name);
-    if (!match || match.length === Infinity || this.#isByEarlierRules) return match?.file ?? null;
+    if (!match || match.length === Infinity) return match?.file ?? null;
     const claim = this.#allClaims().get(match.file);
     const listedPath = pathKey(name);
     for (const rival of claim && claim.length >= match.length ? claim.paths : []) {
@@ -83,7 +78,7 @@ export class FileFinder {
     const written = name.replaceAll('\\', '/');
     const exact = written === '' ? null : this.#inFolders(written);
     if (exact !== null) return { file: exact, length: Infinity };
-    const parts = this.#isByEarlierRules ? [] : pathKey(name).split('/');
+    const parts = pathKey(name).split('/');
     for (let length = parts.length; length > 1; length--) {
       const suffix = parts.slice(-length).join('/');
       const candidate = this.#candidates().get(suffix);
@@ -95,7 +90,7 @@ export class FileFinder {
     let file: string | null | undefined;
     for (const one of names) if (one !== written) file ??= this.#inFolders(one);
     file ??= this.#byName(written, names);
-    if (!this.#isByEarlierRules) for (const one of uploadedNamesOf(name)) file ??= this.#originalOf(one);
+    for (const one of uploadedNamesOf(name)) file ??= this.#originalOf(one);
     return file ? { file, length: 1 } : null;
   }
 
@@ -136,7 +131,7 @@ export class FileFinder {
     const bySuffix = new Map<string, string | null>();
     for (const file of new Set([...others, ...(below === undefined ? [] : filesBelow(below))])) {
       const extension = path.extname(file);
-      const parts = file.split(path.sep).slice(this.#isByEarlierRules ? -1 : -suffixPartsMax);
+      const parts = file.split(path.sep).slice(-suffixPartsMax);
       const suffixes = parts.map((_, i) => parts.slice(i).join('/'));
       const stems = extensions?.has(extension.toLowerCase())
         ? suffixes.map((one) => one.slice(0, -extension.length))

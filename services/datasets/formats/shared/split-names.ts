@@ -1,34 +1,35 @@
 // The names of dataset splits, in columns, folders and file names alike.
 
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 
 /** Returns the split that a name such as "Train", "val" or "dev" refers to. */
-export function splitNamed(name: string, dataRules?: EarlierRules): SplitName | undefined {
+export function splitNamed(name: string): SplitName | undefined {
   const key = nameKey(name).toLowerCase();
-  return splits.get(key) ?? (isReadBy(4, dataRules) ? undefined : laterSplits.get(key));
+  return commonNames.get(key) ?? otherNames.get(key);
 }
 
-/** Pass this as the data rules to leave out names such as dev and eval, where they may have other meanings. */
-export const commonNamesOnly: EarlierRules = 4;
+/** Like `splitNamed`, without names such as dev and eval, which may have other meanings. */
+export function commonSplitNamed(name: string): SplitName | undefined {
+  return commonNames.get(nameKey(name).toLowerCase());
+}
 
 const byAlias = (aliases: Partial<Record<SplitName, string>>): ReadonlyMap<string, SplitName> =>
   new Map(splitNames.flatMap((set) => aliases[set]?.split(' ').map((alias) => [alias, set] as const) ?? []));
-const splits = byAlias({ train: 'train training', validation: 'val valid validation', test: 'test testing' });
-/** The names that data rules 4 and earlier do not know. CoNLL-2003 has testa and testb. */
-const laterSplits = byAlias({
+const commonNames = byAlias({ train: 'train training', validation: 'val valid validation', test: 'test testing' });
+/** Less common names. CoNLL-2003 has testa and testb. */
+const otherNames = byAlias({
   train: 'trainset trainlist',
   validation: 'dev devel eval validate valset vallist devset testa',
   test: 'holdout heldout testset testlist testb',
 });
 
 /** Returns the split that any word of a name or path refers to, as in seg_train, TestImages or val/000.tar. */
-export function splitInName(name: string, dataRules?: EarlierRules): SplitName | undefined {
+export function splitInName(name: string, splitOf = splitNamed): SplitName | undefined {
   const words = wordsOf(name);
   // In tweet_eval_train or test-dev, the less common name is part of the dataset's name.
-  const common = words.map((word) => splits.get(word));
-  return [...common, ...words.map((word) => splitNamed(word, dataRules))].find((set) => set !== undefined);
+  const common = words.map((word) => commonNames.get(word));
+  return [...common, ...words.map((word) => splitOf(word))].find((set) => set !== undefined);
 }
 
 /**

@@ -33,8 +33,6 @@ for (const [what, text, ...expected] of [
 test("the CSV reader drops repeated header rows and the apostrophe that escapes a formula such as '=1", async () => {
   const text = "text,label\n'=1,a\ntext,label";
   assert.deepEqual(await read(text), ['text/label', '2: =1/a']);
-  assert.deepEqual(await read(text, { dataRules: 3 }), ['text/label', "2: '=1/a", '3: text/label']);
-  await assert.rejects(read(`Pets\n${text}`, { dataRules: 3 }), /a\.csv:2: found 2 values; expected 1/);
 });
 
 test('the error for an unreadable table says how to fix it', async () => {

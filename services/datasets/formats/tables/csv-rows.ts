@@ -3,7 +3,6 @@
 // `PATH LABEL` files are converted to rows too.
 
 import { constants } from 'node:buffer';
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { textOfCell } from '@thaw/common/text/csv-text.ts';
@@ -32,8 +31,6 @@ interface CsvSource {
   readonly labels?: LabelKind | undefined;
   /** Content of a remote file. */
   readonly bytes?: Uint8Array | undefined;
-  /** The data rules that a resumed run started with. */
-  readonly dataRules?: EarlierRules | undefined;
   /** Receives the invalid rows; without it, the first one is an error. */
   readonly ledger?: InputLedger | undefined;
   /** Whether to name the columns by position if the first line is a sample. */
@@ -59,7 +56,6 @@ export async function readRows({ ledger = new InputLedger(), ...source }: CsvSou
 
 async function textRows(source: CsvSource & { readonly ledger: InputLedger }): Promise<CsvRows> {
   const { file, field, encoding, ledger } = source;
-  const isByEarlierRules = isReadBy(3, source.dataRules);
   const read = (): Promise<Uint8Array> =>
     readFile(file).catch((cause: unknown) => {
       if (cause instanceof ThawError) throw cause;
@@ -73,22 +69,20 @@ async function textRows(source: CsvSource & { readonly ledger: InputLedger }): P
   }
   const warnings: string[] = [];
   const warn = (warning: string) => warnings.push(`${file}: ${warning}`);
-  const decoded = decodeText(bytes, encoding, { areRows: !isByEarlierRules, warn });
+  const decoded = decodeText(bytes, encoding, { areRows: true, warn });
   if (typeof decoded !== 'string') throw new ThawError('DataInvalid', encodingMessage(decoded, source));
   const text = decoded.includes('\r') ? decoded.replace(/\r\n?/g, '\n') : decoded;
   const other = /^\s*[{[]/.test(text) ? objectRows(text, source) : pathLabelRows(text, source);
   if (other) return { ...other, warnings };
-  const { body, ...detected } = tableIn(text, !isByEarlierRules);
-  const mayLackHeader = source.mayLackHeader && !isReadBy(4, source.dataRules);
-  const headerless = mayLackHeader ? headerlessTable(body, ['\t', detected.separator, ';'], source) : null;
+  const { body, ...detected } = tableIn(text);
+  const headerless = source.mayLackHeader ? headerlessTable(body, ['\t', detected.separator, ';'], source) : null;
   const { separator } = headerless ?? detected;
   const written = { [Symbol.iterator]: () => separatedRows(body, separator) };
-  const mayEnclose = body.includes('"') && !isByEarlierRules;
-  const all = mayEnclose ? withEnclosedRows(written, separator) : written;
+  const all = body.includes('"') ? withEnclosedRows(written, separator) : written;
   const [first] = all;
   const header = headerless?.header ?? first?.values ?? [];
-  const hasEscapes = !isByEarlierRules && /'[=+\-@\t]/.test(body);
-  const options = { file, ledger, header, hasHeader: !headerless, hasEscapes, mayRepeat: isByEarlierRules };
+  const hasEscapes = /'[=+\-@\t]/.test(body);
+  const options = { file, ledger, header, hasHeader: !headerless, hasEscapes };
   const rows = { [Symbol.iterator]: () => dataRows(all, options) };
   return { separator, header, rows, warnings, ...(headerless && { format: 'CSV without a header' }) };
 }
@@ -99,19 +93,17 @@ interface RowOptions {
   readonly header: readonly string[];
   /** Whether the header is the first row. */
   readonly hasHeader: boolean;
-  /** Whether a row that equals the header counts as a sample. */
-  readonly mayRepeat: boolean;
   /** Whether cells may start with an apostrophe that escapes a spreadsheet formula. */
   readonly hasEscapes: boolean;
 }
 
 /** Yields the data rows. Skips repeated headers, which occur in concatenated files. */
 function* dataRows(all: Iterable<Row>, options: RowOptions): Generator<Row> {
-  const { file, ledger, header, mayRepeat, hasEscapes } = options;
+  const { file, ledger, header, hasEscapes } = options;
   let isFirst = options.hasHeader;
   for (const row of all) {
     if (isFirst) isFirst = false;
-    else if (mayRepeat || !isHeader(row, header)) {
+    else if (!isHeader(row, header)) {
       const { line } = row;
       const values = ledger.parseRow({ file, line }, () => matchHeaderWidth(row, header, file));
       if (values) yield { values: hasEscapes ? values.map(textOfCell) : values, line };
@@ -154,11 +146,11 @@ interface Table {
 }
 
 /** Finds the header and the delimiter, which Excel may declare in a `sep=` line. */
-function tableIn(text: string, mayHaveTitle: boolean): Table {
+function tableIn(text: string): Table {
   const [sepLine, named] = /^sep=(.)(?=\n)/i.exec(text) ?? [];
   const body = text.slice(sepLine?.length ?? 0);
   if (named !== undefined) return { body, separator: named };
-  return (mayHaveTitle && belowTitle(body)) || { body, separator: separatorOf(body) };
+  return belowTitle(body) ?? { body, separator: separatorOf(body) };
 }
 
 /** Number of leading lines to search for the header. */

@@ -67,18 +67,6 @@ const taken: readonly (readonly [
     {},
     { timeRange: { start: 2, end: 3, isCertain: true } },
   ],
-  [
-    'earlier data rules do not recognize alternative time column names',
-    'path|label|begin|stop\na|b|1|2',
-    { dataRules: 2 },
-    { timeRange: undefined },
-  ],
-  [
-    'earlier data rules infer no group column and give no column warnings',
-    'path|label|group|subset\na|b|c|test',
-    { dataRules: 2 },
-    { likelyGroup: undefined, warnings: [] },
-  ],
   ['an "ID" column next to path and label is not used as the sample id', 'path|label|ID', {}, { id: undefined }],
   ['an "ID" column is the sample id if the label column has another name', 'path|class|ID', {}, { id: 2 }],
   ['a class column wins over a score column as the label', 'path|score|rating|class', {}, { label: 3 }],

@@ -41,7 +41,6 @@ test('a Label Studio JSON export is recognized and read as text and label column
   const text = '{"data": {"text": "Hi"}, "annotations": []}';
   const { header, labelForm } = objectRows(text, { file: 'a' });
   assert.deepEqual([header, labelForm], [['text', 'label'], 'labelstudio']);
-  assert.deepEqual(objectRows(text, { file: 'a', dataRules: 3 }).header, ['data', 'annotations']);
 });
 
 test("a Label Studio annotation of type choices, rating or number becomes the sample's label", () => {

@@ -1,11 +1,10 @@
 // Converts the objects of a JSON, JSONL or Parquet file to rows. The first objects define the columns, and other fields
 // go to the ledger.
 
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
 import { isConversation } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
-import { type ListedObject, objectsOf } from '../records/json-objects.ts';
+import { objectsOf } from '../records/json-objects.ts';
 import type { ParquetFile } from '../records/parquet-file.ts';
 import { areExceptions } from '../shared/typical.ts';
 import { accountForChoices, taskColumns } from './label-studio-tasks.ts';
@@ -14,26 +13,21 @@ import { type CsvRows, firstRows, type Row } from './table-rows.ts';
 interface JsonList {
   readonly file: string;
   readonly ledger?: InputLedger | undefined;
-  /** The data rules that a resumed run started with. */
-  readonly dataRules?: EarlierRules | undefined;
 }
 
 /** Number of objects that define the columns. */
 const definingObjects = 20;
 
-export function objectRows(text: string, { file, dataRules, ledger = new InputLedger() }: JsonList): CsvRows {
-  const isByEarlierRules = isReadBy(3, dataRules);
-  const rowOf = isByEarlierRules ? plainRow : rowWithLists;
-  const fieldsOf = ({ object }: ListedObject): Fields => (isByEarlierRules ? object : taskColumns(object));
-  const head = firstRows(objectsOf(text, file, { ledger }), isReadBy(4, dataRules) ? 1 : definingObjects);
-  const [first = {}, ...others] = head.map(fieldsOf);
+export function objectRows(text: string, { file, ledger = new InputLedger() }: JsonList): CsvRows {
+  const head = firstRows(objectsOf(text, file, { ledger }), definingObjects);
+  const [first = {}, ...others] = head.map(({ object }) => taskColumns(object));
   const header = columnsOf(first, others);
   const known = { used: header };
   let accounted = 0;
   const rows = function* (): Generator<Row> {
     let count = 0;
     for (const listed of objectsOf(text, file, { ledger })) {
-      const fields = fieldsOf(listed);
+      const fields = taskColumns(listed.object);
       // Rows are iterated several times.
       if (++count > accounted) {
         accounted = count;
@@ -69,17 +63,12 @@ function columnsOf(first: Fields, others: readonly Fields[]): string[] {
 }
 
 export function parquetRows({ columns: header, records, ...binary }: ParquetFile): CsvRows {
-  const rows = records.map((fields, row) => rowWithLists(fields, header, row + 1));
+  const rows = records.map((fields, row) => rowOf(fields, header, row + 1));
   return { format: 'Parquet', header, rows, binary, areConversations: isConversation(records[0] ?? {}) };
 }
 
-/** Builds a row under legacy data rules, where an array counts as an empty value. */
-function plainRow(fields: Fields, header: readonly string[], line: number): Row {
-  return { values: header.map((name) => textOf(fields[name])), line };
-}
-
 /** Builds a row and unwraps single-element arrays, which annotation tools write for a class. */
-function rowWithLists(fields: Fields, header: readonly string[], line: number): Row {
+function rowOf(fields: Fields, header: readonly string[], line: number): Row {
   let structures: Map<number, object> | undefined;
   const values = header.map((name, index) => {
     const written = fields[name];

@@ -3,7 +3,6 @@
 import path from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 import { CountList, TextList } from '@thaw/common/data/columns.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { splitNames, type TimeRange } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -130,12 +129,7 @@ function isIgnored(file: string, roots: readonly (string | undefined)[], ledger:
 }
 
 /** Throws DataInvalid for a spreadsheet error as a class, and for a regression target that is not a number. */
-function requireLabel(
-  label: string,
-  { file, row }: RowLocation,
-  { labels = 'classes', dataRules }: TableReadOptions,
-): void {
-  if (isReadBy(2, dataRules)) return;
+function requireLabel(label: string, { file, row }: RowLocation, { labels = 'classes' }: TableReadOptions): void {
   const { stored } = labelRules(labels);
   const why = stored === 'class' && whyNoValue(label);
   const problem = why

@@ -1,7 +1,6 @@
 // Reads the rows of a table of samples and identifies its columns: from the job, from values that name the dataset's
 // files, or from common column names.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
@@ -41,26 +40,26 @@ export async function openTable(
   field: string,
   reading: TableReadOptions & ReaderOptions,
 ): Promise<OpenTable> {
-  const { of, group, mayLackNamed, dataRules, labels, hasPairs, ledger } = reading;
+  const { of, group, mayLackNamed, labels, hasPairs, ledger } = reading;
   const { given, named } = await readWithNames(file, field, reading);
   const { areConversations, warnings = [] } = given;
-  const options = { mayLackNamed, dataRules, hasPairs, areConversations, hasLabels: !labelRules(labels).isUnlabeled };
+  const options = { mayLackNamed, hasPairs, areConversations, hasLabels: !labelRules(labels).isUnlabeled };
   const find = (list: CsvRows, columns: ColumnNames = named) =>
     findColumns(list, { file, field, of, group, named: columns, ...options });
   if (labelRules(labels).stored !== 'classSet') {
     const known = find(given);
-    if (of.hasTimeRanges && !isReadBy(4, dataRules)) rejectTimedLabels(given, known, file);
+    if (of.hasTimeRanges) rejectTimedLabels(given, known, file);
     return { list: given, known, tags: null, notices: warnings };
   }
   const { columns, ...list } = withLabelColumn(given, { file, columns: named, group, mayLackNamed, ledger });
   const known = find(list, columns);
-  const { rows, notices } = taggedRows(list, known, { file, separator: named.separator, ledger, dataRules });
+  const { rows, notices } = taggedRows(list, known, { file, separator: named.separator, ledger });
   return { list: { ...list, rows }, known, tags: new TagIndices(), notices: [...warnings, ...notices] };
 }
 
 /** Returns the rows, and the column names that the job or the values determine. */
 export async function readWithNames(file: string, field: string, reading: TableReadOptions & ReaderOptions) {
-  const { of, encoding, remote, mayLackNamed, dataRules, labels, columns = {} } = reading;
+  const { of, encoding, remote, mayLackNamed, labels, columns = {} } = reading;
   // A job that names columns expects a header, unless it names them by position.
   const { separator: _separator, ...roles } = columns;
   const mayLackHeader =
@@ -68,7 +67,7 @@ export async function readWithNames(file: string, field: string, reading: TableR
     Object.values(roles)
       .flat()
       .every((name) => /^column \d+$/.test(name ?? ''));
-  const isJoined = !remote && !of.canBeInline && !isReadBy(4, dataRules);
+  const isJoined = !remote && !of.canBeInline;
   const dataset = isJoined ? (reading.dataset ?? DatasetFiles.near(file)) : undefined;
   const namesFile = dataset && mayLackHeader ? (value: string) => dataset.names(value, of) : undefined;
   const table = await readRows({ ...reading, file, field, encoding, bytes: remote?.bytes, mayLackHeader, namesFile });

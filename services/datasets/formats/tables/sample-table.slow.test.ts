@@ -137,12 +137,6 @@ test('a listed file name may omit its extension if exactly one file matches', as
     ],
   );
   assert.deepEqual(samples.missing, ['in/b']);
-  const before = await readSampleTable(path.join(folder, 'set.csv'), 'data', {
-    of: imageModality,
-    mayMiss: true,
-    dataRules: 3,
-  });
-  assert.deepEqual(before.samples.missing, ['in/a', 'in/b', 'in/c.1']);
 });
 
 test('a CSV that is missing is rejected', async (context) => {
@@ -306,18 +300,6 @@ test('a table with an end column but no start column is rejected', async (contex
   );
 });
 
-test('a run resumed from an older release still rejects array labels and nonstandard column names', async (context) => {
-  const folder = await folderWith(context, {
-    'a.jsonl': '{"path": "a.png", "label": 1}\n{"path": "b.png", "label": ["cat"]}',
-    'a.csv': 'file,class\na.png,cat',
-  });
-  const read = (name: string, dataRules: 2 | 3) =>
-    readSampleTable(path.join(folder, name), 'data', { of: imageModality, dataRules });
-  await assert.rejects(read('a.jsonl', 3), /a\.jsonl:2: column "label" is empty/);
-  await assert.rejects(read('a.csv', 2), /found columns file, class; expected a column "path"/);
-  assert.deepEqual((await read('a.csv', 3)).samples.labels, ['cat']);
-});
-
 /** Reads a table next to these other files. */
 async function readBeside(
   context: TestContext,
@@ -386,10 +368,9 @@ test('a note above a table is not a header, even if it contains the word "label"
   );
 });
 
-test('a run resumed from an older release still merges table rows between two stray quotation marks', async (context) => {
+test('table rows between two stray quotation marks stay separate', async (context) => {
   const files = { 'set.csv': 'text\tlabel\n"Go\tham\naway"\tspam' };
   assert.deepEqual((await readBeside(context, files, { of: textModality })).samples.labels, ['ham', 'spam']);
-  assert.deepEqual((await readBeside(context, files, { of: textModality, dataRules: 3 })).samples.labels, ['spam']);
 });
 
 test('an unsupported space-separated video list is rejected with a description of the format found', async (context) => {

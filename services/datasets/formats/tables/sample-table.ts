@@ -3,7 +3,6 @@
 
 import path from 'node:path';
 import type { TextList } from '@thaw/common/data/columns.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
@@ -40,12 +39,11 @@ interface IdSource {
 export async function readSampleTable(file: string, field: string, given: TableReadOptions): Promise<SampleListing> {
   const { ledger = new InputLedger(), dataset = DatasetFiles.near(file) } = given;
   const reading = { ...given, ledger, dataset };
-  const { of, group, mayMiss, remote, dataRules, labels, modelClasses } = reading;
+  const { of, group, mayMiss, remote, labels, modelClasses } = reading;
   const opened = await openTable(file, field, reading);
   const { list, tags, notices } = opened;
   const known = given.ignoresSplits ? { ...opened.known, split: undefined } : opened.known;
   const { header, rows } = list;
-  const isByEarlierRules = isReadBy(3, dataRules);
   const completeTable = { ...list, rows: completeRows(rows, known) };
   const hasListedFiles = !remote && !known.hasInlineSamples;
   const pathOf = ({ values }: Row): string => path.resolve(path.dirname(file), values[known.path] ?? '');
@@ -55,7 +53,7 @@ export async function readSampleTable(file: string, field: string, given: TableR
     rejectVideos({ ...completeTable, file, column: known.path, dataset }, files, reading);
   const mayGroup = field === 'spec.data.source' && group === undefined && known.likelyGroup === undefined;
   const hasClasses = labelRules(labels).stored === 'class';
-  const found = mayGroup && !isByEarlierRules ? withSources(known, completeTable, { of, hasClasses }) : known;
+  const found = mayGroup ? withSources(known, completeTable, { of, hasClasses }) : known;
   // Times that are part of the file names are no ranges, and need no warning.
   const { columns, warnings: columnWarnings } = files?.match?.areTrimmed
     ? { columns: { ...found, timeRange: undefined }, warnings: found.warnings.slice(known.warnings.length) }
@@ -74,9 +72,7 @@ export async function readSampleTable(file: string, field: string, given: TableR
   const root = remote?.root ?? path.dirname(file);
   accountForTable(list, columns, { file, ledger, of, match: files?.match });
   const skipsMinusOne = async (): Promise<boolean> =>
-    hasClasses &&
-    !isReadBy(4, dataRules) &&
-    isMinusOneUnlabeled((await given.trainingLabels?.()) ?? trainingLabelsOf([opened]), reading);
+    hasClasses && isMinusOneUnlabeled((await given.trainingLabels?.()) ?? trainingLabelsOf([opened]), reading);
   const table = { file, root, list, columns, tags, files, skipsMinusOne };
   const { read, locations, unlabeled } = await listRows(table, reading);
   if (columns.likelyGroup !== undefined) read.groupColumn = header[columns.likelyGroup];
@@ -86,7 +82,7 @@ export async function readSampleTable(file: string, field: string, given: TableR
     : withoutRepeatedRows(read, { list, root, ledger, warnings: columnWarnings });
   const idColumn = header[columns.id ?? -1];
   const samples = idColumn === undefined ? once : withUniqueIds(once, { root, locations, column: idColumn });
-  if (columns.hasInlineSamples && !isByEarlierRules) describeTextGroups(samples);
+  if (columns.hasInlineSamples) describeTextGroups(samples);
   if (!mayMiss && (!given.mayLackValues || samples.length === 0)) requireCompleteRows(samples, file);
   if (idColumn !== undefined) requireUniqueIds(samples);
   if (group !== undefined && columns.split !== undefined) requireWholeGroups(samples);

@@ -7,19 +7,18 @@ import { anySample } from '@thaw/tasks/tasks.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { type IndexedDataset, indexDataset } from '../../index-dataset.ts';
 import type { DataSpec } from '../../list-samples.ts';
-import type { IndexOptions } from '../../locate-source.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 
-type Indexing = Pick<Partial<DataSpec>, 'labels' | 'source'> & Pick<IndexOptions, 'dataRules'>;
+type Indexing = Pick<Partial<DataSpec>, 'labels' | 'source'>;
 
 async function index(
   context: TestContext,
   files: Readonly<Record<string, string>>,
-  { dataRules, ...spec }: Indexing = {},
+  spec: Indexing = {},
 ): Promise<IndexedDataset> {
   const folder = await folderWith(context, files);
-  const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
+  const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const found = await indexDataset({ source: 'file:list.csv', split, of: anySample, ...spec }, directories);
   // With so few samples, some splits lack classes, which causes further warnings.
   return { ...found, warnings: found.warnings.filter((warning) => !warning.includes(' sample has ')) };
@@ -103,11 +102,6 @@ test('regression labels with thousands separators give the same dataset as plain
     ';',
   );
   assert.deepEqual((await index(context, dotted, { labels })).manifest, plain.manifest);
-  const asBefore = await index(context, dotted, { labels, dataRules: 2 });
-  assert.deepEqual(Math.max(...Object.values(asBefore.manifest.sets).flatMap(({ labels }) => [...labels])), 990);
-  assert.notEqual(asBefore.manifest.digest, plain.manifest.digest);
-  const same = await index(context, listed(typed), { labels, dataRules: 2 });
-  assert.deepEqual(same.manifest, plain.manifest);
   const typo = await index(context, listed([...Array.from({ length: 12 }, (_, i) => String(i)), '1e9']), { labels });
   assert.match(typo.warnings.join(), /^1e9 \(.*list\.csv:38\): outlier/);
 });

@@ -14,10 +14,7 @@ const actions = ['run', 'jump', 'stand', 'turn'];
 /** A table of 160 clips of four actions, with a further column; of files in order, or in that of their actions. */
 async function listWith(
   columns: Readonly<Record<string, (i: number) => string | number>>,
-  {
-    isByAction = false,
-    ...wishes
-  }: { readonly isByAction?: boolean } & Pick<TableReadOptions, 'dataRules' | 'labels'> = {},
+  { isByAction = false, ...wishes }: { readonly isByAction?: boolean } & Pick<TableReadOptions, 'labels'> = {},
 ): Promise<SampleListing> {
   const endings: (() => Promise<void>)[] = [];
   const folder = await temporaryFolder({ after: (ending: () => Promise<void>) => void endings.push(ending) });
@@ -59,7 +56,6 @@ for (const [what, columns, how] of found) {
   test(`a group column is inferred from ${what}`, async () => {
     const { samples } = await listWith(columns, how);
     assert.equal(samples.groupColumn, Object.keys(columns)[0]);
-    assert.equal((await listWith(columns, { ...how, dataRules: 3 })).samples.groupColumn, undefined);
   });
 }
 

@@ -2,7 +2,6 @@
 // common names. Two candidates are an error.
 
 import path from 'node:path';
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
@@ -38,8 +37,6 @@ export interface ColumnOptions {
   readonly mayLackNamed?: boolean | undefined;
   /** Whether samples are text pairs; inferred from the table if absent. */
   readonly hasPairs?: boolean | undefined;
-  /** The data rules that a resumed run started with. */
-  readonly dataRules?: EarlierRules | undefined;
   /** Whether the rows are conversations, which have no text column. */
   readonly areConversations?: boolean | undefined;
 }
@@ -50,8 +47,7 @@ const nameLengthMax = 60;
 
 /** Finds the columns of a table. Throws DataInvalid. */
 export function findColumns({ header, rows, binary }: CsvRows, options: ColumnOptions): TableColumns {
-  const { file, group, dataRules } = options;
-  const ignoresAliases = isReadBy(2, dataRules);
+  const { file, group } = options;
   const twice = header.find((name, index) => name !== '' && header.indexOf(name) !== index);
   if (twice !== undefined)
     throw new ThawError('DataInvalid', `${file}: found the column "${twice}" twice; expected unique names`);
@@ -59,7 +55,7 @@ export function findColumns({ header, rows, binary }: CsvRows, options: ColumnOp
   const required = (column: 'path' | 'label'): number =>
     namedColumn(column, header, options) ??
     columnOf(column, header) ??
-    (ignoresAliases ? undefined : aliasedColumn(column, list, options)) ??
+    aliasedColumn(column, list, options) ??
     refuse(column, header, options);
   const pair = pairColumns(list, options);
   const sample = pair?.[0] ?? inlineTextColumn(list, options) ?? embeddedColumn(header, binary?.embedded, options);
@@ -91,8 +87,7 @@ export function findColumns({ header, rows, binary }: CsvRows, options: ColumnOp
     namedColumn('split', header, options) ??
     documentedColumn('split') ??
     asSplitColumn(completeTable, columnOf('split', header));
-  const likelyGroup =
-    group === undefined && !ignoresAliases ? aliasedColumn('group', completeTable, options) : undefined;
+  const likelyGroup = group === undefined ? aliasedColumn('group', completeTable, options) : undefined;
   const timeRange = options.of.hasTimeRanges ? timeRangeColumns(completeTable, options) : undefined;
   const warnings = timeRange || !options.of.hasTimeRanges ? [] : unusedTimeWarnings(completeTable);
   return {
@@ -102,7 +97,7 @@ export function findColumns({ header, rows, binary }: CsvRows, options: ColumnOp
     group: groupColumn,
     likelyGroup,
     timeRange,
-    warnings: ignoresAliases ? [] : warnings,
+    warnings,
   };
 }
 
@@ -112,7 +107,7 @@ export function findColumns({ header, rows, binary }: CsvRows, options: ColumnOp
  */
 function pairColumns(list: CsvRows, options: ColumnOptions): PairColumns | undefined {
   const { header, rows } = list;
-  const { of, hasLabels, dataRules, hasPairs = hasLabels !== false && !isReadBy(3, dataRules) } = options;
+  const { of, hasLabels, hasPairs = hasLabels !== false } = options;
   if (!hasPairs || of.canBeInline !== true) return undefined;
   const [first, second] = [namedColumn('text', header, options), namedColumn('textPair', header, options)];
   const defaultColumns = defaultPairColumns(header);
@@ -230,7 +225,7 @@ const plainTime = /^\d+:[0-5]\d:[0-5]\d(\.\d+)?$/;
 /** Returns the time range columns. Without them, each file is one sample. */
 function timeRangeColumns(list: CsvRows, options: ColumnOptions): TimeRangeColumns | undefined {
   const { header } = list;
-  const { file, dataRules } = options;
+  const { file } = options;
   const explicit = (['start', 'end'] as const).map(
     (column) => namedColumn(column, header, options) ?? columnOf(column, header),
   );
@@ -240,10 +235,7 @@ function timeRangeColumns(list: CsvRows, options: ColumnOptions): TimeRangeColum
   const isPlain = (index: number): boolean =>
     isCertain || areTypically(cellsOf(list.rows, index), (cell) => plainTime.test(cell) || Number(cell) >= 0);
   const defaultColumns = (column: 'start' | 'end'): number | undefined =>
-    isReadBy(2, dataRules)
-      ? undefined
-      : (aliasedColumn(column, list, options, isPlain) ??
-        (isReadBy(4, dataRules) ? undefined : aliasedColumn(column, list, options, isInSeconds)));
+    aliasedColumn(column, list, options, isPlain) ?? aliasedColumn(column, list, options, isInSeconds);
   const [start, end] = [explicit[0] ?? defaultColumns('start'), explicit[1] ?? defaultColumns('end')];
   if (start !== undefined && end !== undefined) return { start, end, isCertain };
   if (isCertain) {

@@ -2,7 +2,6 @@
 // hub and Kaggle store datasets.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { SampleList, SampleListing } from '../../sample-list.ts';
 import { nullIfInvalid } from '../accounting/invalid-rows.ts';
@@ -40,7 +39,7 @@ type FolderOptions = TableReadOptions & ReaderOptions & { readonly dataset: Data
 export const tableFolder: SampleFormat = {
   title: 'a folder with one such file per split',
   async find(dataPath, given) {
-    if (dataPath.isFile || isReadBy(4, given.dataRules)) return null;
+    if (dataPath.isFile) return null;
     const tables = await findTables(dataPath, given);
     const [first] = tables.chosen;
     if (!first) return null;

@@ -66,11 +66,6 @@ test('an unused column causes a warning only if it contains free text', async (c
   assert.deepEqual(otherTexts({ header, rows: list }, new Set()), ['note']);
 });
 
-test('a run resumed from an older release still reads only one text of each text pair', async (context) => {
-  const { written, arePairs } = await read(context, 'question,sentence,label', { dataRules: 3 });
-  assert.deepEqual([written, arePairs], [seconds, false]);
-});
-
 test('inference reads one text or two per table row, matching how the model was trained', async (context) => {
   const asked = { labels: 'none', mayLackNamed: true } as const;
   const pairs = { ...asked, hasPairs: true, columns: { text: 'a', textPair: 'b' } };

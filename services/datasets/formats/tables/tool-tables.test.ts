@@ -3,10 +3,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { indexDataset } from '../../index-dataset.ts';
 import type { SampleListing } from '../../sample-list.ts';
 import { readTable } from '../../testing/read-table.ts';
 
@@ -109,27 +107,3 @@ test('a space-separated video list is rejected if it names frame folders or has 
     await assert.rejects(readTable(path.join(folder, name), 'spec.data.source', { of }), { message });
   }
 });
-
-const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
-const rows = Array.from({ length: 40 }, (_, i) => `text ${i}é\t${i % 2 ? 'ham' : 'spam'}\tgroup ${i >> 2}`);
-const table = ['text\tlabel\tgroup', ...rows].join('\n');
-
-for (const [what, list, encoding] of [
-  ['rows between two quotation marks', table.replace('text 3', '"text 3').replace('text 6é', 'text 6é"')],
-  ['groups of texts', table],
-  [
-    'rows in two encodings',
-    Buffer.concat([Buffer.from(table), Buffer.from('\ntext é\tham\tlast', 'latin1')]),
-    'latin1',
-  ],
-] as const) {
-  test(`the dataset digest reflects that ${what} are read differently than in older releases`, async (context) => {
-    const folder = await folderWith(context, { 'list.tsv': list });
-    const spec = { source: 'file:list.tsv', encoding, split, of: modalityOf('textClassification') };
-    const digestBy = async (dataRules?: EarlierRules): Promise<string> => {
-      const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
-      return (await indexDataset(spec, directories)).manifest.digest;
-    };
-    assert.notEqual(await digestBy(), await digestBy(3));
-  });
-}

@@ -1,6 +1,5 @@
 // Parses a multi-label cell: "run|jump", "run; jump", "run, jump", or a list in JSON or Python notation.
 
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { booleanIn, structureIn } from '../shared/cell-values.ts';
 import { areExceptions } from '../shared/typical.ts';
@@ -15,19 +14,18 @@ interface LabelCells {
   readonly position: number;
   /** The file and column name, for messages. */
   readonly column: string;
-  readonly dataRules?: EarlierRules | undefined;
 }
 
 /**
  * Detects the label separator; null if no cell has several labels. A separator in a few odd cells does not count next
  * to a common one. Throws DataInvalid if two separators are common.
  */
-export function findSeparator({ rows, position, column, dataRules }: LabelCells): string | null {
+export function findSeparator({ rows, position, column }: LabelCells): string | null {
   const seen = new Map<string, { readonly example: string; count: number }>();
   let [cells, numberCells, spacedCells] = [0, 0, 0];
   for (const { values, structures } of rows) {
     const cell = (values[position] ?? '').trim();
-    if (cell === '' || structures?.has(position) || listIn(cell, dataRules)) continue;
+    if (cell === '' || structures?.has(position) || listIn(cell)) continue;
     for (const one of separators.filter((separator) => cell.includes(separator)))
       seen.set(one, { example: seen.get(one)?.example ?? cell, count: (seen.get(one)?.count ?? 0) + 1 });
     cells += 1;
@@ -46,9 +44,9 @@ export function findSeparator({ rows, position, column, dataRules }: LabelCells)
 }
 
 /** Returns the distinct labels in a cell. */
-export function readTags(cell: string, separator: string | null, dataRules?: EarlierRules): readonly string[] {
+export function readTags(cell: string, separator: string | null): readonly string[] {
   const text = cell.trim();
-  return distinct(listIn(text, dataRules) ?? (separator === null ? [text] : text.split(separator)));
+  return distinct(listIn(text) ?? (separator === null ? [text] : text.split(separator)));
 }
 
 /** Returns the labels in an array, a Label Studio `choices` object, or an object of flags; null for anything else. */
@@ -68,13 +66,10 @@ function distinct(parts: readonly string[]): readonly string[] {
 /**
  * Parses a list in JSON or Python notation, which may lack quotation marks: [run, jump]. Returns null for other text.
  */
-function listIn(cell: string, dataRules: EarlierRules | undefined): readonly string[] | null {
-  if (cell === 'set()' && !isReadBy(4, dataRules)) return [];
+function listIn(cell: string): readonly string[] | null {
+  if (cell === 'set()') return [];
   // Numbers in a plain list keep their spelling, such as 01 or 1.0.
-  const parsed =
-    isReadBy(4, dataRules) || (/^\[([^\s,]+, *)*[^\s,]*\]$/.test(cell) && !/['"(]/.test(cell))
-      ? cell
-      : structureIn(cell);
+  const parsed = /^\[([^\s,]+, *)*[^\s,]*\]$/.test(cell) && !/['"(]/.test(cell) ? cell : structureIn(cell);
   const tags = parsed instanceof Object && tagsInList(parsed);
   if (tags) return tags;
   const text = /^\{"choices": *(\[.*\])\}$/s.exec(cell)?.[1] ?? cell;

@@ -1,7 +1,6 @@
 // Normalizes multi-label rows: the label cell becomes a JSON array of names, and rows for the same sample are merged
 // into the first one.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
@@ -23,7 +22,7 @@ interface TaggedRows {
   readonly notices: readonly string[];
 }
 
-interface ListSource extends Pick<SampleReadOptions, 'ledger' | 'dataRules'> {
+interface ListSource extends Pick<SampleReadOptions, 'ledger'> {
   readonly file: string;
   /** The label separator, if the job specifies one. */
   readonly separator?: string | undefined;
@@ -33,20 +32,19 @@ interface ListSource extends Pick<SampleReadOptions, 'ledger' | 'dataRules'> {
 export function taggedRows(
   { header, rows }: CsvRows,
   columns: TableColumns,
-  { file, dataRules, ledger = new InputLedger(), ...given }: ListSource,
+  { file, ledger = new InputLedger(), ...given }: ListSource,
 ): TaggedRows {
   const columnIndex = columns.label as number;
-  const cells = { rows, dataRules, position: columnIndex, column: `${file}, column "${header[columnIndex]}"` };
-  const positions = isReadBy(4, dataRules) ? null : multiHotNames(rows, columnIndex);
+  const cells = { rows, position: columnIndex, column: `${file}, column "${header[columnIndex]}"` };
+  const positions = multiHotNames(rows, columnIndex);
   if (positions)
     ledger.describe({ labels: `multi-hot vectors in ${columnText(header[columnIndex] as string)}, named by position` });
-  const hasTimes = !isReadBy(4, dataRules) && hasTimedLabels({ rows }, columnIndex);
+  const hasTimes = hasTimedLabels({ rows }, columnIndex);
   if (hasTimes)
     ledger.extend('labels', `${columnText(header[columnIndex] as string)}, without the start and end times`);
   const notation = {
     hasTimes,
     file,
-    dataRules,
     positions,
     separator: positions || hasTimes ? null : (given.separator ?? findSeparator(cells)),
   };
@@ -59,7 +57,7 @@ export function taggedRows(
   return mergeRows({ [Symbol.iterator]: read }, columns, file);
 }
 
-interface CellNotation extends Pick<ListSource, 'file' | 'dataRules'> {
+interface CellNotation extends Pick<ListSource, 'file'> {
   readonly separator: string | null;
   /** Whether each label is followed by its start and end. */
   readonly hasTimes: boolean;
@@ -71,7 +69,7 @@ interface CellNotation extends Pick<ListSource, 'file' | 'dataRules'> {
 function withTags(
   row: Row,
   { label, path }: TableColumns,
-  { file, separator, positions, hasTimes, dataRules }: CellNotation,
+  { file, separator, positions, hasTimes }: CellNotation,
 ): Row {
   const index = label as number;
   const { values, structures, line } = row;
@@ -83,7 +81,7 @@ function withTags(
       ? tagsInList(structure)
       : hasTimes
         ? timedLabelsIn(cell)
-        : readTags(cell, separator, dataRules);
+        : readTags(cell, separator);
   const refuse = (found: string, expected: string): never => {
     throw new ThawError('DataInvalid', `${file}:${line}: found ${found}; expected ${expected}`);
   };

@@ -1,6 +1,5 @@
 // Merges the indexes of a dataset's tars into one sample list with labels. Tar names can define the splits.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -13,7 +12,7 @@ import type { ReaderOptions } from '../sample-format.ts';
 import { filterSamples } from '../shared/filter-samples.ts';
 import { isMinusOne, isMinusOneUnlabeled, skipMinusOne } from '../shared/minus-one.ts';
 import { skipFiles } from '../shared/skip-files.ts';
-import { splitFilesText, splitInName, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
+import { splitFilesText, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
 import { isCoarserThanNames, namedGroup } from './tar-groups.ts';
 import { type TarSource, tarReader } from './tar-index-cache.ts';
 import { areCaptions } from './tar-labels.ts';
@@ -82,7 +81,7 @@ export async function listTars(about: TarDataset): Promise<SampleListing> {
     ...(sets.size > 0 && { splits: splitFilesText(sets) }),
   });
   const samples = withoutUnlabeled(all, first?.labelledBy ?? '', about);
-  const mayInfer = groupField !== undefined && about.group === undefined && !isReadBy(4, about.dataRules);
+  const mayInfer = groupField !== undefined && about.group === undefined;
   if (mayInfer && !ledger.ignore.hasName(`json.${groupField}`) && isCoarserThanNames(samples, about))
     samples.likelyGroupSource = `from the field "${groupField}" of .json`;
   for (const one of unused) ledger.skip(one);
@@ -99,7 +98,7 @@ export async function listTars(about: TarDataset): Promise<SampleListing> {
 
 /** Leaves out the samples with the label -1, unless it is a class. `column` describes the source of the labels. */
 function withoutUnlabeled(samples: SampleList, column: string, about: TarDataset): SampleList {
-  const hasClasses = labelRules(about.labels).stored === 'class' && !isReadBy(4, about.dataRules);
+  const hasClasses = labelRules(about.labels).stored === 'class';
   if (!hasClasses || !samples.labels.some(isMinusOne)) return samples;
   const labels = function* (): Generator<string> {
     for (const { label, set = 'train' } of samples) if (set === 'train') yield label;
@@ -130,10 +129,10 @@ function addSamples(
   { samples, unused }: Collected,
   about: TarDataset,
 ): void {
-  const { root, names, hasLabels, ledger, mayMiss, dataRules } = about;
+  const { root, names, hasLabels, ledger, mayMiss } = about;
   const file = fileAt(root, tar.name);
   const named = namedGroup(about);
-  const inner = tarSet || isReadBy(4, dataRules) ? null : splitsOfMembers(tar);
+  const inner = tarSet ? null : splitsOfMembers(tar);
   const sets = names.length === 1 && !ledger.ignore.hasName('split folders') ? inner : null;
   if (sets) ledger.describe({ splits: `folders in ${tar.name}` });
   else if (inner) {
@@ -181,9 +180,9 @@ function splitsOfMembers({ samples, labelNames, labelledBy }: ReadTar): SplitNam
   return sets.includes('train') && new Set(sets).size > 1 ? sets : null;
 }
 
-function rejectCaptions({ labels, length }: SampleList, { field, root, columns, dataRules }: TarDataset): void {
+function rejectCaptions({ labels, length }: SampleList, { field, root, columns }: TarDataset): void {
   // A set for evaluation may have one sample of each class.
-  const isExempt = field !== 'spec.data.source' || columns?.label !== undefined || isReadBy(4, dataRules);
+  const isExempt = field !== 'spec.data.source' || columns?.label !== undefined;
   if (isExempt || !areCaptions(labels, length)) return;
   const found = `found captions instead of labels in the .txt files, such as ${JSON.stringify(labels[0]?.slice(0, 60))}`;
   throw new ThawError(
@@ -221,23 +220,13 @@ function nothingFound(
 /**
  * Infers each tar's split from its name, such as train-000.tar or val/000.tar; empty if fewer than two splits occur.
  */
-function splitsOf(names: readonly string[], { field, root, dataRules }: TarDataset): ReadonlyMap<string, SplitName> {
-  const sets = isReadBy(4, dataRules) ? earlierSplitsOf(names) : (splitsOfFiles(names) ?? new Map<string, SplitName>());
+function splitsOf(names: readonly string[], { field, root }: TarDataset): ReadonlyMap<string, SplitName> {
+  const sets = splitsOfFiles(names) ?? new Map<string, SplitName>();
   if (new Set(sets.values()).size < 2) return new Map();
   const left = names.find((name) => !sets.has(name));
   if (left === undefined) return sets;
   const found = `${left} has no split in its name, unlike ${[...sets.keys()][0]}`;
   throw new ThawError('DataInvalid', `${field}: ${root}: ${found}; expected train, val or test in every name`);
-}
-
-/** Data rules 4 and earlier take the first split name in each path. */
-function earlierSplitsOf(names: readonly string[]): ReadonlyMap<string, SplitName> {
-  return new Map(
-    names.flatMap((name) => {
-      const set = splitInName(name, 4);
-      return set ? [[name, set] as const] : [];
-    }),
-  );
 }
 
 /** Replaces numeric labels with their names from the class list. */

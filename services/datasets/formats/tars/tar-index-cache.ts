@@ -3,7 +3,6 @@
 
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { KeyedFile } from '@thaw/common/data/keyed-file.ts';
 import { namedGroup } from './tar-groups.ts';
 import type { OpenTar } from './tar-members.ts';
@@ -13,7 +12,7 @@ import { readTarSamples, type TarOptions, type TarSamples } from './tar-samples.
 export const tarFolder = 'tars';
 
 /** Version of the cached index format. */
-const version = 4;
+const version = 5;
 const stampDigits = 32;
 
 export interface TarSource {
@@ -37,17 +36,8 @@ export function tarReader(
 ): (tar: TarSource) => Promise<TarSamples> {
   const index = (tar: OpenTar) => readTarSamples(tar, options);
   if (cacheDirectory === undefined) return ({ use }) => use(index);
-  const { of, columns, hasLabels, without = [], dataRules } = options;
-  const source = JSON.stringify([
-    version,
-    root,
-    [...of.extensions],
-    columns,
-    hasLabels,
-    without,
-    namedGroup(options),
-    isReadBy(4, dataRules),
-  ]);
+  const { of, columns, hasLabels, without = [] } = options;
+  const source = JSON.stringify([version, root, [...of.extensions], columns, hasLabels, without, namedGroup(options)]);
   const name = `${path.posix.basename(root)}-${digestOf(source).slice(-12)}`;
   const indexes = new KeyedFile<TarSamples>(path.join(cacheDirectory, tarFolder, name));
   return async ({ stamp, use }) => {

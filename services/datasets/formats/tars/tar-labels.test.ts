@@ -36,7 +36,7 @@ for (const [what, files, labels] of [
 
 test('tar members with several dots in their names, such as t.1.jpg and t.1.cls, form one labeled sample', async (context) => {
   const list = await tarWith(context, { 'x/t.1.jpg': '', 'x/t.1.cls': 'a' });
-  assert.deepEqual([(await list()).labels, (await list({ dataRules: 4 })).labels], ['a', 'x']);
+  assert.equal((await list()).labels, 'a');
   await assert.rejects(list({ columns: { label: 'kind' } }), /found no labels/);
 });
 
@@ -54,7 +54,6 @@ test('image captions in a tar shard are not used as class labels', async (contex
     );
   const list = await tarWith(context, files('label'));
   assert.deepEqual(await list(), { labels: 'a,b,a,b,a,b', warnings: [] });
-  assert.match((await list({ dataRules: 4 })).labels, /^a photo 0,/);
   await assert.rejects((await tarWith(context, files('kind')))(), /found captions instead of labels/);
 });
 

@@ -1,6 +1,5 @@
 // Reads the members of a tar that accompany its samples, and ranks the labels in them.
 
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
@@ -15,7 +14,6 @@ export interface TarLabelOptions {
   readonly hasLabels: boolean;
   /** Extensions (".txt") and fields ("json.label") that must not supply labels. */
   readonly without?: readonly string[];
-  readonly dataRules?: EarlierRules | undefined;
 }
 
 /** A member that is not a sample. */
@@ -69,9 +67,8 @@ export class LabelSources {
   /** `suffix` is the member's name from the first dot on, in lowercase. */
   async read(member: TarMember, suffix: string): Promise<Sidecar> {
     const { name, bytes } = member;
-    const { dataRules, without, hasLabels } = this.#options;
-    const last = this.#endings.find((one) => suffix.endsWith(one)) ?? suffix.slice(suffix.lastIndexOf('.'));
-    const extension = isReadBy(4, dataRules) ? suffix : last;
+    const { without, hasLabels } = this.#options;
+    const extension = this.#endings.find((one) => suffix.endsWith(one)) ?? suffix.slice(suffix.lastIndexOf('.'));
     const rank = this.#endings.indexOf(extension);
     const isJson = extension === '.json' && !without?.includes(extension);
     const bytesMax = rank < 0 && (this.#hasLabelFiles || !hasLabels) ? unusedBytesMax : labelBytesMax;

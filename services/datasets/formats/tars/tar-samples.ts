@@ -3,7 +3,6 @@
 // The index is cached, so it must be serializable as JSON.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { SkippedInput } from '../accounting/input-ledger.ts';
@@ -91,7 +90,7 @@ function samplesOf(key: string, { found, sidecars }: Group, { tar, options, unus
   const owners = new Set(sidecars.filter(({ label }) => label).map(ownerOf));
   // a.left.jpg and a.right.jpg are views of one sample unless each has a label, but cat.1.jpg and cat.2.jpg are not.
   const areNumbered = found.some(({ name }) => /\d/.test(name.slice(key.length, name.lastIndexOf('.'))));
-  const isOne = owners.has(key) || (owners.size === 0 && !areNumbered) || isReadBy(4, options.dataRules);
+  const isOne = owners.has(key) || (owners.size === 0 && !areNumbered);
   const preferred = new Set(chosen(found, options));
   const byOwner = new Map<string, Sample>();
   const rest = [...sidecars];
@@ -128,11 +127,10 @@ function withLabels(
   sources: LabelSources,
   { tar, options, unused }: TarContext,
 ): Omit<TarSamples, 'unused' | 'labelNames'> {
-  const { hasLabels, columns, dataRules } = options;
+  const { hasLabels, columns } = options;
   let best = Infinity;
   for (const { sidecars } of all) for (const { label } of sidecars) best = Math.min(best, label?.[0] ?? best);
-  const isByEarlierRules = isReadBy(4, dataRules);
-  const mayUseFolders = hasLabels && best === Infinity && (columns?.label === undefined || isByEarlierRules);
+  const mayUseFolders = hasLabels && best === Infinity && columns?.label === undefined;
   const areInFolders = mayUseFolders && all.length > 0 && all.every(({ member }) => member.name.includes('/'));
   const [samples, invalid]: [TarSample[], [string, string][]] = [[], []];
   const field = groupField(
@@ -154,8 +152,7 @@ function withLabels(
     if (used || best === Infinity) unused.addSidecars(sidecars, used, field);
   }
   const labelledBy = areInFolders ? 'names of folders' : best < Infinity ? sources.titleOf(best) : undefined;
-  const hasCaptions =
-    labelledBy === '.txt' && !isByEarlierRules && columns?.label === undefined && hasClassesAndCaptions(all);
+  const hasCaptions = labelledBy === '.txt' && columns?.label === undefined && hasClassesAndCaptions(all);
   return {
     samples,
     invalid,

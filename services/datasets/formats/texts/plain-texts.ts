@@ -1,7 +1,6 @@
 // Reads unlabeled text: every file in a folder, or one large file split into parts.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { documentSeparators } from '@thaw/tasks/modalities/texts/end-of-text.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
@@ -33,12 +32,12 @@ export const plainTexts: SampleFormat = {
  */
 async function readFolder(dataPath: DataPath, options: ReaderOptions): Promise<SampleListing> {
   const found = await listFolder(dataPath, options);
-  const splits = isReadBy(4, options.dataRules) ? null : splitTexts(found.samples);
+  const splits = splitTexts(found.samples);
   if (splits) return readSplits(splits, dataPath, options);
   for (const file of found.samples.files) options.ledger.useFile(file);
   const [only] = found.samples;
   if (found.samples.length > 1 || !only) {
-    const texts = await readMarkedFiles(found.samples, { ...options, marks: marksFor(options) });
+    const texts = await readMarkedFiles(found.samples, { ...options, marks: documentSeparators(options.endMark) });
     return texts ? { ...texts, warnings: [...found.warnings, ...texts.warnings], areParts: true } : found;
   }
   const parts = await partsOf(only.file, dataPath, options);
@@ -69,11 +68,10 @@ async function readSplits(
 
 async function partsOf(file: string, { field }: DataPath, options: SampleReadOptions): Promise<SampleListing> {
   const { encoding, written } = options;
-  return { ...(await readTextParts({ file, field, encoding, written, marks: marksFor(options) })), areParts: true };
-}
-
-function marksFor({ endMark, dataRules }: SampleReadOptions): RegExp | null {
-  return isReadBy(3, dataRules) ? null : documentSeparators(endMark);
+  return {
+    ...(await readTextParts({ file, field, encoding, written, marks: documentSeparators(options.endMark) })),
+    areParts: true,
+  };
 }
 
 async function listFolder(dataPath: DataPath, { of }: SampleReadOptions): Promise<SampleListing> {

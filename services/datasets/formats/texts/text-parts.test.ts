@@ -8,11 +8,11 @@ import { readMarkedFiles, readTextParts } from './text-parts.ts';
 
 const folder = await temporaryFolder({ after });
 
-async function divided(text: string, marks: RegExp | null = documentSeparators()) {
+async function divided(text: string) {
   await writeFiles(folder, { 'a.txt': text });
   const [file, parts]: [string, string[]] = [`${folder}/a.txt`, []];
   const add = (part: string) => ({ file, offset: parts.push(part), bytes: part.length });
-  const { warnings } = await readTextParts({ file, field: 'data', marks, written: { add } });
+  const { warnings } = await readTextParts({ file, field: 'data', marks: documentSeparators(), written: { add } });
   return { parts, said: warnings.join() };
 }
 
@@ -23,7 +23,6 @@ test('splitting a file at end-of-text tokens yields no empty documents', async (
   const { parts, said } = await divided(`One.${mark} \n${mark}Two.${mark}`);
   assert.deepEqual(parts, [`One.${mark} \n`, `Two.${mark}`]);
   assert.match(said, / into 2 parts;/);
-  assert.deepEqual((await divided(mark, null)).parts, [mark]);
 });
 
 /** A text of so many characters, the last of which are `end`. */

@@ -21,8 +21,8 @@ const blockBytes = 2 ** 26;
 const wholeMax = 2 ** 28;
 
 interface TextOptions extends Pick<SampleReadOptions, 'written' | 'encoding'> {
-  /** Matches end-of-text tokens; null to ignore them. */
-  readonly marks: RegExp | null;
+  /** Matches end-of-text tokens. */
+  readonly marks: RegExp;
 }
 
 interface LargeText extends TextOptions {
@@ -57,7 +57,7 @@ export async function readMarkedFiles(
   files: SampleList,
   { marks, ...reading }: TextOptions,
 ): Promise<SampleListing | null> {
-  if (!marks || files.length >= partsWanted) return null;
+  if (files.length >= partsWanted) return null;
   const sizes = await Promise.all([...files].map(async ({ file }) => (await storageOf(file).stat(file)).bytes));
   const texts = [...files].map(({ id, file }, i) => ({ name: id, file, size: sizes[i] as number }));
   let marked = 0;
@@ -76,8 +76,7 @@ export async function readMarkedFiles(
 }
 
 async function hasMarks({ file, size }: { readonly file: string; readonly size: number }, reading: TextOptions) {
-  for await (const block of blocksOf(file, size, reading.encoding))
-    if (block.search(reading.marks as RegExp) >= 0) return true;
+  for await (const block of blocksOf(file, size, reading.encoding)) if (block.search(reading.marks) >= 0) return true;
   return false;
 }
 
@@ -97,7 +96,7 @@ async function addParts(samples: SampleList, parts: Parts): Promise<boolean> {
   const { file, name, size, wanted, encoding, written, marks } = parts;
   let count = 0;
   const add = (text: string): void => {
-    if ((marks ? text.replace(marks, '') : text).trim() === '') return;
+    if (text.replace(marks, '').trim() === '') return;
     count += 1;
     const number = String(count).padStart(partDigits, '0');
     samples.push({ id: `${name} part ${number}`, label: '', file, ...written?.add(text) });
@@ -106,7 +105,7 @@ async function addParts(samples: SampleList, parts: Parts): Promise<boolean> {
   let remainder = '';
   for await (const block of blocksOf(file, size, encoding)) {
     const text = remainder + block;
-    if (marks && text.search(marks) >= 0) found = marks;
+    if (text.search(marks) >= 0) found = marks;
     const endFrom = (start: number): number =>
       found ? textEnd(text, { start, wanted, marks: found }) : partEnd(text, start, wanted);
     let start = 0;

@@ -7,20 +7,15 @@ import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { type IndexedDataset, indexDataset } from '../../index-dataset.ts';
 import type { DataSpec } from '../../list-samples.ts';
-import type { IndexOptions } from '../../locate-source.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 
 type Files = Readonly<Record<string, string | Uint8Array>>;
 
-async function indexed(
-  context: TestContext,
-  files: Files,
-  { dataRules, ...spec }: Partial<DataSpec> & Pick<IndexOptions, 'dataRules'>,
-): Promise<IndexedDataset> {
+async function indexed(context: TestContext, files: Files, spec: Partial<DataSpec>): Promise<IndexedDataset> {
   const folder = await folderWith(context, files);
-  const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
+  const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   return indexDataset({ source: 'file:set', split, of: textModality, ...spec }, directories);
 }
 
@@ -118,14 +113,6 @@ test('a text file is split into one sample per document at end-of-text tokens', 
   }
 });
 
-test('a run resumed from an older release does not cut text files at end-of-text tokens', async (context) => {
-  const files = { 'all.txt': 'A line of words.<|endoftext|>\n\n'.repeat(400) };
-  const spec = { source: 'file:all.txt', labels: 'none', dataRules: 3 } as const;
-  const data = await indexed(context, files, spec);
-  assert.equal(Object.values(await contentsOf(data)).join('').length, files['all.txt'].length);
-  assert.match(data.warnings.join(), /paragraph.*2\.0 kB/);
-});
-
 test('if a dataset marks document ends with end-of-text tokens, a long file without one stays one sample', async (context) => {
   const long = 'A paragraph of some words.\n\n'.repeat(1000);
   const files = {
@@ -141,8 +128,6 @@ test('if a dataset marks document ends with end-of-text tokens, a long file with
   assert.equal(contents['d.txt part 000001'], `${long}<|endoftext|>`);
   assertMessages(data.warnings, [/^2 of 3 files are .* 5 texts$/]);
   assert.equal(data.areParts, true);
-  const before = await contentsOf(await indexed(context, files, { labels: 'none', dataRules: 3 }));
-  assert.deepEqual(Object.keys(before).sort(), ['a.txt', 'b/c.txt', 'd.txt']);
 });
 
 test('a long document is split into parts, with the end-of-text token only after the last part', async (context) => {

@@ -1,6 +1,5 @@
 // Finds the features that feed an imported model's classifier. A new head is attached there.
 
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { addLayer } from '@thaw/graph/infer.ts';
@@ -18,10 +17,10 @@ export interface WithFeatures {
 /** Layers between the feature map and the classifier that the default head also has. */
 const pooling = new Set(['Reshape', 'GlobalAveragePooling2D']);
 
-export function withFeatures(graph: Graph, dataRules?: EarlierRules): WithFeatures {
+export function withFeatures(graph: Graph): WithFeatures {
   const layers = new Map(graph.layers.map((layer) => [layer.path, layer]));
   const before = ({ inputs: [path = ''] }: Layer): Layer => layers.get(path) as Layer;
-  const classifierInput = beforeClassifier(graph, layers, dataRules);
+  const classifierInput = beforeClassifier(graph, layers);
   let pooled = classifierInput;
   while (pooling.has(pooled.kind) && isVector(pooled)) pooled = before(pooled);
   const isPooledMap = pooled.outputShape.length === 3 && isAveraged(pooled, graph);
@@ -36,14 +35,14 @@ export function withFeatures(graph: Graph, dataRules?: EarlierRules): WithFeatur
 }
 
 /** Returns the last cut point before the classifier, or the output if the model has no classifier. */
-function beforeClassifier(graph: Graph, layers: ReadonlyMap<string, Layer>, dataRules?: EarlierRules): Layer {
+function beforeClassifier(graph: Graph, layers: ReadonlyMap<string, Layer>): Layer {
   const output = layers.get(graph.output) as Layer;
   const last = graph.layers.findLastIndex((layer) => kindOf(layer).affine);
   const cuts = new Set(cutPointsOf(graph));
   const cut = graph.layers.findLastIndex(({ path }, index) => index < last && cuts.has(path));
   const after = graph.layers.slice(cut + 1);
   const softmax = graph.layers.findIndex(({ kind }, index) => index > last && kind === 'Softmax');
-  const hasProbabilities = softmax >= 0 && cuts.has(graph.layers[softmax]?.path ?? '') && !isReadBy(4, dataRules);
+  const hasProbabilities = softmax >= 0 && cuts.has(graph.layers[softmax]?.path ?? '');
   // A distilled model has two parallel classifiers. SqueezeNet's is a convolution, recognized by name or softmax.
   const classifies = (layer: Layer): boolean =>
     layer.outputShape.at(-1) === elementsOf(output.outputShape) &&

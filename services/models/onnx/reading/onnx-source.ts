@@ -23,7 +23,7 @@ export function openOnnxSource(source: string, options: OpenOptions): Promise<Mo
   return isRemote(source) ? openRemote(source, options) : openLocal(source, options);
 }
 
-async function openLocal(source: string, { baseDirectory, inputShape, dataRules }: OpenOptions): Promise<ModelSource> {
+async function openLocal(source: string, { baseDirectory, inputShape }: OpenOptions): Promise<ModelSource> {
   const file = path.resolve(baseDirectory, source.slice('file:'.length));
   const model = await openOnnx(
     {
@@ -33,7 +33,6 @@ async function openLocal(source: string, { baseDirectory, inputShape, dataRules 
       processor: async () => findProcessorConfig(file),
     },
     inputShape,
-    dataRules,
   );
   return { ...model, origin: `the ONNX model ${path.basename(file)}` };
 }
@@ -52,7 +51,7 @@ export async function onnxFilesAt(file: string, location: string): Promise<strin
 }
 
 async function openRemote(source: string, options: OpenOptions): Promise<ModelSource> {
-  const { cacheDirectory, s3, fetching, inputShape, dataRules } = options;
+  const { cacheDirectory, s3, fetching, inputShape } = options;
   invariant(cacheDirectory !== undefined, 'downloads need a cache folder');
   const address = parseSourceUrl(source, s3);
   const { file, shown, warning } = await fetchFile(address, { cacheDirectory, fetching });
@@ -65,7 +64,6 @@ async function openRemote(source: string, options: OpenOptions): Promise<ModelSo
   const model = await openOnnx(
     { what: `spec.model.source: ${shown}`, file, dataFile: siblingFile, processor: async () => null },
     inputShape,
-    dataRules,
   );
   return { ...model, origin: `the ONNX model ${shown}`, warnings: [...model.warnings, ...warnings] };
 }

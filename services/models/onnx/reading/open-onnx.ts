@@ -1,7 +1,6 @@
 // Opens an ONNX file as a pretrained model. Checks that need only names and shapes run before any weights are read or
 // external data is downloaded.
 
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Model } from '@thaw/graph/weights/channel-order.ts';
 import type { DeclaredSettings } from '@thaw/tasks/modalities/images/settings.ts';
@@ -39,16 +38,12 @@ interface OnnxPreprocessing {
 }
 
 /** `inputShape` is the sample shape, if the job sets it. Throws SourceNotFound, ModelInvalid or NotSupported. */
-export async function openOnnx(
-  location: OnnxLocation,
-  inputShape: readonly number[] = [],
-  dataRules?: EarlierRules,
-): Promise<ImportedOnnxModel> {
+export async function openOnnx(location: OnnxLocation, inputShape: readonly number[] = []): Promise<ImportedOnnxModel> {
   const { what } = location;
   const model = decodeModel(await readModelFile(location.file, what), what);
   const input = imageInput(model, what);
   requireOperations(model, what);
-  const { size: statedSize, ...stated } = await readOnnxPreprocessing(model, location, dataRules);
+  const { size: statedSize, ...stated } = await readOnnxPreprocessing(model, location);
   const [height, width] = inputShape.length >= 3 ? inputShape.slice(-3) : (input.size ?? [statedSize, statedSize]);
   if (height === undefined || width === undefined) {
     const found = `the input ${input.name} has a dynamic image size`;
@@ -60,7 +55,7 @@ export async function openOnnx(
     files.set(name, await readModelFile(await location.dataFile(name), `${what}: external data file ${name}`));
   }
   const translated = translateFile(model, { input, size: [height, width], files }, what);
-  const { graph, defaultCut } = withFeatures(translated.graph, dataRules);
+  const { graph, defaultCut } = withFeatures(translated.graph);
   const { weights } = translated;
   // Most PyTorch models share one pixel normalization. A job that sets no preprocessing gets a hint about it.
   const modelName = model.producer === 'pytorch' ? 'a PyTorch model' : undefined;
@@ -88,14 +83,13 @@ function sizeAdvice({ size: exportedSize }: ImageInput, size: readonly number[])
 export async function readOnnxPreprocessing(
   model: OnnxModel,
   { what, processor }: Pick<OnnxLocation, 'what' | 'processor'>,
-  dataRules?: EarlierRules,
 ): Promise<OnnxPreprocessing> {
   if (model.producer === 'thaw' && model.metadata.has('preprocessing')) return fromThawMetadata(model, what);
   const file = await processor();
   if (file === null) return { warnings: [] };
   try {
     const config = await readModelJson(file);
-    if (!isReadBy(4, dataRules)) requireKnownProcessor(config, 'preprocessor_config.json');
+    requireKnownProcessor(config, 'preprocessor_config.json');
     return { ...readImageProcessor(config, 'preprocessor_config.json'), warnings: [] };
   } catch (thrown) {
     if (!(thrown instanceof ThawError) || thrown.code !== 'NotSupported') throw thrown;

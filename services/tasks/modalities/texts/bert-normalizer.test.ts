@@ -4,7 +4,7 @@ import { Tokenizer } from '@huggingface/tokenizers';
 import { patchBertTokenizer } from './bert-normalizer.ts';
 import { wordTokenizer } from './testing/written-tokenizer.ts';
 
-function bert(lowercase: boolean, dataRules?: 3): (text: string) => string[] {
+function bert(lowercase: boolean): (text: string) => string[] {
   const json = {
     added_tokens: [],
     post_processor: null,
@@ -14,7 +14,7 @@ function bert(lowercase: boolean, dataRules?: 3): (text: string) => string[] {
     model: { type: 'WordPiece', unk_token: '?', continuing_subword_prefix: '##', vocab: { '?': 0 } },
   };
   const tokenizer = new Tokenizer(json, {});
-  assert.equal(patchBertTokenizer(tokenizer, json, dataRules), dataRules === undefined);
+  assert.equal(patchBertTokenizer(tokenizer, json), true);
   return (text) => tokenizer.pre_tokenizer?.(tokenizer.normalizer?.(text) ?? '') ?? [];
 }
 
@@ -33,9 +33,8 @@ for (const [what, text, lower, kept] of cases) {
   });
 }
 
-test('runs started by an older release keep the old BERT handling of accents and punctuation', () => {
+test('BERT strips accents and splits at Unicode punctuation', () => {
   assert.deepEqual(bert(true)('Café’s, ok'), ['cafe', '’', 's', ',', 'ok']);
-  assert.deepEqual(bert(true, 3)('Café’s, ok'), ['cafe\u0301’s', ',', 'ok']);
 });
 
 test('BERT text normalization honors tokenizer options such as strip_accents and clean_text', () => {

@@ -126,10 +126,10 @@ test('<|endoftext|> markers split a text file into documents that each end with 
   const expected = [a, b, end, c, d, line, end];
   assert.deepEqual(await rowsOf({}), expected);
   assert.deepEqual(await rowsOf({ areParts: true }), expected);
-  assert.deepEqual(await rowsOf({ dataRules: 3 }), [a, b, end, line, c, d, line, end, end, line]);
+  assert.deepEqual(await rowsOf({ omitsEos: true }), [a, b, end, line, c, d, line, end, end, line]);
   const keyOf = async (wishes: Partial<ChunkerOptions<TextSettings>>) =>
     (await aCutter(context, [], { labels: 'none' as const, ...wishes })).key;
-  assert.notEqual(await keyOf({}), await keyOf({ dataRules: 3 }));
+  assert.notEqual(await keyOf({}), await keyOf({ omitsEos: true }));
 });
 
 test('a warning is given if many texts contain characters that the tokenizer maps to the unknown token', async (context) => {

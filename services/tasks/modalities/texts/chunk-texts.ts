@@ -3,7 +3,6 @@
 // sequence, and truncated texts are counted.
 
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Annotations, packAnnotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
@@ -40,12 +39,12 @@ const tokensStep = 16;
 type Options = ChunkerOptions<TextSettings, { readonly tokens?: number | undefined }>;
 
 export async function openTextChunker(requested: Options): Promise<Chunker<TextSettings>> {
-  const { labels, areParts, arePairs, encoding, dataRules } = requested;
+  const { labels, areParts, arePairs, encoding } = requested;
   const { textLayout } = labelRules(labels);
   if (textLayout === 'conversation') return openConversationChunker(requested);
   const isConcatenated = textLayout === 'corpus';
   const [hasEntities, hasQuestions] = [textLayout === 'words', textLayout === 'question'];
-  const tokenizer = await openTokenizer(requested.tokenizer, dataRules);
+  const tokenizer = await openTokenizer(requested.tokenizer);
   if (hasQuestions || arePairs) requirePairs(tokenizer);
   const read = (bytes: Uint8Array): string => readText(bytes, encoding);
   const encode = (bytes: Uint8Array): readonly number[] => tokenizer.encode(read(bytes));
@@ -75,11 +74,10 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
       return { id: rows.length === 1 ? id : `${id}#${i}`, bytes: viewBytes(row.ids), regions: packedTags };
     });
   };
-  const joined = documentEnds(dataRules, tokenizer);
+  const joined = documentEnds(requested.omitsEos ? undefined : tokenizer.endToken);
   const mayLack = requested.settings.questions?.mayLack ?? requested.classes.includes(noAnswer);
   const questions = { all: 0, inWindows: 0, cutOff: 0 };
-  // Token types change the model but not the sequences. They are in the key so that a resumed run can detect the data
-  // rules that it started with.
+  // Token types change the model but not the sequences. They stay in the key, because the dataset's digest depends on it.
   const hasTypes = requested.graph.layers.some(({ kind }) => kind === 'TokenTypes') || undefined;
   const options = { ...tokenizer, ...words, tokens, encoding, mayLack, counted: questions };
   return {
@@ -137,10 +135,9 @@ function continuationPrompts(
 
 async function openConversationChunker(requested: Options): Promise<Chunker<TextSettings>> {
   const { template, ...tokenizer } = await openChatTokenizer(requested.tokenizer);
-  const isCurrent = !isReadBy(4, requested.dataRules);
-  const fit = isCurrent ? templateFitter(template) : undefined;
+  const fit = templateFitter(template);
   // This is part of the digest, so it is set only for datasets whose sequences it changes.
-  const movesSystem = (isCurrent && movesSystemPrompt(template) && (await hasSystemPrompt(requested))) || undefined;
+  const movesSystem = (movesSystemPrompt(template) && (await hasSystemPrompt(requested))) || undefined;
   const chatTokenizer = { ...tokenizer, template, fit, movesSystem };
   const textOf = (bytes: Uint8Array): string =>
     turnsOfSample(bytes)
@@ -166,7 +163,7 @@ async function openConversationChunker(requested: Options): Promise<Chunker<Text
     issuesOf: (bytes) => conversationIssues(turnsOfSample(bytes), { ...chatTokenizer, tokens }),
     promptOf(bytes) {
       const stored = turnsOfSample(bytes);
-      const turns = fit?.(stored) ?? stored;
+      const turns = fit(stored);
       const prompt = tokenizer.encodePart(template(turns.slice(0, turns.findIndex(isLearned)), true));
       // The model was never trained on an answer after a prompt that fills the sequence.
       return prompt.length < tokens ? prompt : [];
@@ -212,13 +209,13 @@ async function hasSystemPrompt({ some, all = some }: Options): Promise<boolean> 
 /** Version of the conversation preprocessing; part of the cache key. */
 const conversationRules = 'conversations 3';
 
-/** Returns how texts are split into words. Trained models and resumed runs keep the rules that they started with. */
+/** Returns how texts are split into words. A trained model keeps the rules that it was trained with. */
 function wordRules(options: Options): Pick<TextSettings, 'keepsTokens' | 'joinsIdentifiers'> {
-  const { settings, labels, dataRules, mayJoinIdentifiers } = options;
+  const { settings, labels, mayJoinIdentifiers } = options;
   const { textLayout } = labelRules(labels);
   if (textLayout !== 'words' && textLayout !== 'question') return {};
   const isLearned = settings.hasWords || settings.questions;
-  const keepsTokens = isLearned ? settings.keepsTokens : !isReadBy(3, dataRules);
+  const keepsTokens = isLearned ? settings.keepsTokens : true;
   const joinsIdentifiers = isLearned ? settings.joinsIdentifiers : textLayout === 'words' && mayJoinIdentifiers;
   return { ...(keepsTokens && { keepsTokens }), ...(joinsIdentifiers && { joinsIdentifiers }) };
 }

@@ -4,17 +4,15 @@ import { concatenatingChunker, documentEnds, promptOf } from './concatenate-text
 import { documentSeparators } from './end-of-text.ts';
 
 test('concatenated documents end with the EOS token, even if the tokenizer config does not name it', () => {
-  const [named, unnamed] = [true, false].map((isNamed) => ({ id: 7, name: '</s>', isNamed }));
-  for (const [dataRules, endToken, end, marks] of [
-    [undefined, unnamed, 7, documentSeparators('</s>')],
-    [undefined, undefined, undefined, null],
-    [3, named, 7, null],
-    [3, unnamed, undefined, null],
+  const unnamed = { id: 7, name: '</s>', isNamed: false };
+  for (const [endToken, end, marks] of [
+    [unnamed, 7, documentSeparators('</s>')],
+    [undefined, undefined, null],
   ] as const) {
-    const found = documentEnds(dataRules, { endToken });
+    const found = documentEnds(endToken);
     assert.deepEqual([found.end, found.marks], [end, marks]);
   }
-  const keyOf = (id: number) => documentEnds(undefined, { endToken: { id, name: '</s>', isNamed: false } }).key;
+  const keyOf = (id: number) => documentEnds({ ...unnamed, id }).key;
   assert.notDeepEqual(keyOf(7), keyOf(8));
 });
 

@@ -1,6 +1,5 @@
 // Language-modeling preprocessing: concatenates documents and chunks them into fixed-length sequences.
 
-import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { ChunkedRow, ChunkSample } from '../modality.ts';
 import { documentSeparators, type EndOfText } from './end-of-text.ts';
@@ -8,17 +7,13 @@ import { documentSeparators, type EndOfText } from './end-of-text.ts';
 /** The number of characters tokenized at once. Longer texts are split at the next line break. */
 const charactersAtOnce = 2 ** 20;
 
-/** How documents end. `key` extends the cache key, and is empty under earlier data rules. */
+/** How documents end. `key` extends the cache key. */
 interface DocumentEnds extends Pick<ConcatenationOptions, 'end' | 'marks'> {
   readonly key: readonly unknown[];
 }
 
-/** Earlier data rules use only an EOS token named in tokenizer_config.json, and no document separators. */
-export function documentEnds(
-  dataRules: EarlierRules | undefined,
-  { endToken }: { readonly endToken: EndOfText | undefined },
-): DocumentEnds {
-  if (isReadBy(3, dataRules)) return { end: endToken?.isNamed ? endToken.id : undefined, marks: null, key: [] };
+/** Without an EOS token, documents are joined directly. */
+export function documentEnds(endToken: EndOfText | undefined): DocumentEnds {
   const marks = endToken ? documentSeparators(endToken.name) : null;
   return { end: endToken?.id, marks, key: ['ends 1', endToken?.id] };
 }

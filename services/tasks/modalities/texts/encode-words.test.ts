@@ -71,19 +71,19 @@ test('grouping tokens by word takes linear time on a long text without spaces', 
   assert.ok(length > 0 && read < 100 * 20_000, `${read} characters`);
 });
 
-test('a model from an earlier release still splits "don\'t" into three words instead of two', () => {
+test('a model without keepsTokens splits "don\'t" into three words instead of two', () => {
   const encoder = { encodePart: encoderOf(joining), ends: [[1], [2]] as const };
   const tokensOf = (keepsTokens?: true) => wordSequences("don't", 8, { ...encoder, keepsTokens })[0]?.words.length;
   assert.deepEqual([tokensOf(), tokensOf(true)], [3, 2]);
 });
 
-test('runs and models from older releases keep their word-by-word tokenization', async (context) => {
+test('a trained model without keepsTokens keeps its word-by-word tokenization', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyTexts(folder);
   const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
     path.join(folder, 'bert', name),
   );
-  const opened = (settings: Omit<TextSettings, 'tokens'>, dataRules?: 3) =>
+  const opened = (settings: Omit<TextSettings, 'tokens'>) =>
     openTextChunker({
       settings: { tokens: 16, ...settings },
       input: { tokens: 16 },
@@ -92,13 +92,11 @@ test('runs and models from older releases keep their word-by-word tokenization',
       labels: 'entities',
       classes: [],
       areParts: false,
-      dataRules,
       some: async function* () {},
     });
-  const [today, begun, result] = [await opened({}), await opened({}, 3), await opened({ hasWords: true })];
-  assert.deepEqual([today, begun, result].map(({ settings }) => settings.keepsTokens), [true, undefined, undefined]); // biome-ignore format: one line
-  assert.equal(result.key, begun.key);
-  assert.notEqual(today.key, begun.key);
+  const [today, result] = [await opened({}), await opened({ hasWords: true })];
+  assert.deepEqual([today, result].map(({ settings }) => settings.keepsTokens), [true, undefined]); // biome-ignore format: one line
+  assert.notEqual(today.key, result.key);
   assert.equal((await opened(today.settings)).key, today.key);
 });
 

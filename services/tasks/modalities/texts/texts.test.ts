@@ -203,7 +203,7 @@ test('each combination of text settings gets its own cache key', async () => {
       { labels: 'answers', classes: ['no answer'] },
       { questions: { mayLack: true }, keepsTokens: true },
     ],
-    [{ labels: 'answers', dataRules: 3 }, { questions: { mayLack: false } }],
+    [{ labels: 'answers', settings: { tokens: 8, questions: { mayLack: false } } }, { questions: { mayLack: false } }],
     [{ labels: 'answers', settings: { tokens: 8, questions: { mayLack: true } } }, { questions: { mayLack: true } }],
     [{ labels: 'replies' }, { chat: { end: null, otherEnds: [256] } }],
     [{ labels: 'replies', graph: unplaced }, { chat: { end: null, otherEnds: [256] } }],

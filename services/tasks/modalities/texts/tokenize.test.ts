@@ -94,7 +94,6 @@ test('a loaded tokenizer is reused unless its files or its options have changed'
   const files = await writtenTokenizer(context, wordTokenizer('a', 'b', '?'));
   assert.equal(await openTokenizer(files), await openTokenizer({ ...files }));
   assert.notEqual((await openUnsharedTokenizer(files)).encode, (await openTokenizer(files)).encode);
-  assert.notEqual(await openTokenizer(files), await openTokenizer(files, 3));
   assert.notEqual(await openTokenizer(files), await openTokenizer({ ...files, endId: 0 }));
   await openTokenizer(files);
   await writeFile(files.tokenizer, JSON.stringify(wordTokenizer('b', 'a', '?')));

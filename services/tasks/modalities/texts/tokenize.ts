@@ -4,7 +4,6 @@ import { readFile } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { Tokenizer } from '@huggingface/tokenizers';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { TokenizerFiles } from '../modality.ts';
 import { patchBertTokenizer } from './bert-normalizer.ts';
 import { patchCharsmap } from './charsmap.ts';
@@ -17,7 +16,6 @@ import { specialTokenEscaper } from './escape-special-tokens.ts';
 interface Source {
   readonly texts: readonly string[];
   readonly endId: number | undefined;
-  readonly dataRules: EarlierRules | undefined;
 }
 
 type OpenedTokenizer = Omit<ReturnType<typeof tokenizerOf>, 'escapeSpecialTokens'>;
@@ -30,8 +28,8 @@ let last: WeakRef<OpenedTokenizer> | undefined;
 const sources = new WeakMap<OpenedTokenizer, Source>();
 
 /** Opens a tokenizer. Its `digest` identifies the files' contents. */
-export async function openTokenizer(files: TokenizerFiles, dataRules?: EarlierRules): Promise<OpenedTokenizer> {
-  const source = await readSource(files, dataRules);
+export async function openTokenizer(files: TokenizerFiles): Promise<OpenedTokenizer> {
+  const source = await readSource(files);
   const known = last?.deref();
   if (known && isDeepStrictEqual(sources.get(known), source)) return known;
   const opened = tokenizerOf(source);
@@ -45,14 +43,14 @@ export async function openUnsharedTokenizer(files: TokenizerFiles) {
   return tokenizerOf(await readSource(files));
 }
 
-async function readSource({ tokenizer, config, endId }: TokenizerFiles, dataRules?: EarlierRules): Promise<Source> {
-  return { texts: await Promise.all([tokenizer, config].map((file) => readFile(file, 'utf8'))), endId, dataRules };
+async function readSource({ tokenizer, config, endId }: TokenizerFiles): Promise<Source> {
+  return { texts: await Promise.all([tokenizer, config].map((file) => readFile(file, 'utf8'))), endId };
 }
 
-function tokenizerOf({ texts, endId, dataRules }: Source) {
+function tokenizerOf({ texts, endId }: Source) {
   const [json, settings] = texts.map((text) => JSON.parse(text));
   const opened = new Tokenizer(json, settings);
-  const hasBertPatch = patchBertTokenizer(opened, json, dataRules);
+  const hasBertPatch = patchBertTokenizer(opened, json);
   const dividesNumbers = splitAtEveryDigit(opened.pre_tokenizer);
   const hasCharsmap = patchCharsmap(opened.normalizer);
   const endToken = endOfText(opened, settings, endId);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { objectOf } from './coco-object.ts';
 
-const around = { classes: new Map([['7', 'cat']]), location: 'here', isAsBefore: false };
+const around = { classes: new Map([['7', 'cat']]), location: 'here' };
 const cat = { name: 'cat', isIgnored: false };
 const read = (fields: object, more = {}) => objectOf({ category_id: 7, ...fields }, { ...around, ...more });
 

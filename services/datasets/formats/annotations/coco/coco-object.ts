@@ -1,6 +1,5 @@
 // Parses one COCO annotation: a bounding box, an instance mask (polygons or RLE), and keypoints.
 
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeCocoRle, isCocoRle } from '@thaw/common/labels/coco-rle.ts';
 import { z } from 'zod';
@@ -29,22 +28,17 @@ const annotationSchema = z.object({
   attributes: z.unknown().optional(),
 });
 
-interface AnnotationContext extends Partial<Pick<AnnotationSource, 'dataRules' | 'wanted'>> {
+interface AnnotationContext extends Partial<Pick<AnnotationSource, 'wanted'>> {
   /** Class names by category id. */
   readonly classes: ReadonlyMap<string, string>;
   /** Number of keypoints by category id; absent if the task needs no keypoints. */
   readonly pointCounts?: ReadonlyMap<string, number> | undefined;
   /** The annotation's location, for errors. */
   readonly location: string;
-  /** Whether to follow the legacy data rules (version 3 or earlier). */
-  readonly isAsBefore: boolean;
 }
 
 /** Converts an annotation. Throws DataInvalid. */
-export function objectOf(
-  value: unknown,
-  { classes, pointCounts, location, isAsBefore, dataRules, wanted }: AnnotationContext,
-): ListedObject {
+export function objectOf(value: unknown, { classes, pointCounts, location, wanted }: AnnotationContext): ListedObject {
   const {
     category_id: id,
     bbox,
@@ -60,23 +54,21 @@ export function objectOf(
     throw new ThawError('DataInvalid', `${location}: unknown category_id ${id}; ${expected}`);
   }
   const [x = 0, y = 0, width = 0, height = 0] = bbox ?? [];
-  const isByEarlierRules = isReadBy(4, dataRules);
-  const hasCorners = !isByEarlierRules && areCorners(mode, location);
-  const edges: Edges = hasCorners ? [x, y, width, height] : [x, y, x + width, y + height];
-  const instanceMask = segmentationOf(segmentation, isByEarlierRules);
+  const edges: Edges = areCorners(mode, location) ? [x, y, width, height] : [x, y, x + width, y + height];
+  const instanceMask = segmentationOf(segmentation);
   const usesMask = wanted === 'masks' || wanted === 'outlines' || !(width > 0 && height > 0);
-  if (!isByEarlierRules && instanceMask.runs && usesMask) requireCompleteRuns(instanceMask.runs, location);
-  if (!isByEarlierRules && bbox && bbox.length > 4 && !instanceMask.polygons && !instanceMask.runs)
+  if (instanceMask.runs && usesMask) requireCompleteRuns(instanceMask.runs, location);
+  const hasMask = instanceMask.polygons || instanceMask.runs;
+  if (bbox && bbox.length > 4 && !hasMask)
     throw new ThawError(
       'DataInvalid',
       `${location}: found ${bbox.length} numbers in bbox; expected x, y, width and height`,
     );
   const count = pointCounts?.get(String(id));
-  const isAsWritten = isAsBefore || instanceMask.polygons || instanceMask.runs;
   return {
     name,
-    isIgnored: Boolean(iscrowd) || (!isByEarlierRules && ignore !== undefined && booleanIn(ignore) === true),
-    ...(bbox?.length === 4 && { edges: isAsWritten ? edges : rotatedBoxBounds(edges, rotationIn(attributes)) }),
+    isIgnored: Boolean(iscrowd) || (ignore !== undefined && booleanIn(ignore) === true),
+    ...(bbox?.length === 4 && { edges: hasMask ? edges : rotatedBoxBounds(edges, rotationIn(attributes)) }),
     ...instanceMask,
     ...(count !== undefined && keypointsIn(value, count, location)),
   };
@@ -123,14 +115,12 @@ function rotationIn(attributes: unknown): number {
 
 function segmentationOf(
   found: z.infer<typeof annotationSchema>['segmentation'],
-  isByEarlierRules: boolean,
 ): Pick<ListedObject, 'polygons' | 'runs'> {
   if (!found) return {};
   if (!Array.isArray(found)) {
     const [height, width] = found.size;
-    const decode = isByEarlierRules ? decodeCocoRle : countsIn;
     return {
-      runs: { width, height, counts: typeof found.counts === 'string' ? decode(found.counts) : found.counts },
+      runs: { width, height, counts: typeof found.counts === 'string' ? countsIn(found.counts) : found.counts },
     };
   }
   const lists = typeof found[0] === 'number' ? [found as number[]] : (found as number[][]);

@@ -59,11 +59,7 @@ export function readCoco(lists: readonly CocoFile[], root: string): ListedImages
   for (const list of lists) {
     const index = indexOf(list);
     indices.push(index);
-    const finder = new FileFinder({
-      ...list,
-      dataRules: list.source.dataRules,
-      listed: () => index.images.map(nameOf),
-    });
+    const finder = new FileFinder({ ...list, listed: () => index.images.map(nameOf) });
     for (const listedImage of imagesOf(list, { index, root, missing, finder })) {
       const other = images.get(listedImage.file);
       images.set(listedImage.file, other ? mergeImages(other, listedImage) : listedImage);
@@ -94,7 +90,7 @@ interface CocoIndex {
 }
 
 function indexOf({ file, json, source }: CocoFile): CocoIndex {
-  const { ledger, isAsBefore } = source;
+  const { ledger } = source;
   ledger.useFile(file);
   ledger.useFields(json.preview(), cocoFields.file, file);
   const fields = json.fields();
@@ -102,7 +98,7 @@ function indexOf({ file, json, source }: CocoFile): CocoIndex {
     const found: T[] = [];
     json.eachElement(requiredField(fields, key, file)[0], (start, end) => {
       const what = `${key}.${found.length}`;
-      const value = parseWithId(json, start, end, { key: 'id', what, isAsBefore });
+      const value = parseWithId(json, start, end, { key: 'id', what });
       if (isFields(value)) ledger.useFields(value, cocoFields[key], file);
       found.push(parseWithSchema(schema, value, () => `${file}: ${what}`));
     });
@@ -191,9 +187,8 @@ interface ImageContext {
 
 function* imagesOf(list: CocoFile, { index, root, missing, finder }: ImageContext): Generator<ListedImage> {
   const { file: location, json, set, source } = list;
-  const { isAsBefore, dataRules, wanted } = source;
   const counts = Array.from(index.skeletons, ([id, { count }]) => [id, count] as const);
-  const pointCounts = wanted === 'points' ? new Map(counts) : undefined;
+  const pointCounts = source.wanted === 'points' ? new Map(counts) : undefined;
   for (const image of index.images) {
     const { id, width, height } = image;
     const name = nameOf(image);
@@ -207,14 +202,12 @@ function* imagesOf(list: CocoFile, { index, root, missing, finder }: ImageContex
       const objects = Array.from({ length: offsets.length / 2 }, (_, i) => {
         const what = `annotation ${i + 1} of ${name}`;
         const [start, end] = [offsets[2 * i] as number, offsets[2 * i + 1] as number];
-        const value = parseWithId(json, start, end, { key: 'category_id', what, isAsBefore });
+        const value = parseWithId(json, start, end, { key: 'category_id', what });
         return objectOf(accountForAnnotation(value, source, location), {
-          dataRules,
-          wanted,
+          wanted: source.wanted,
           classes: index.classes,
           pointCounts,
           location: `${location}: ${what}`,
-          isAsBefore,
         });
       });
       const size = width && height ? { width, height } : undefined;
@@ -262,15 +255,13 @@ interface ParseOptions {
   readonly key: string;
   /** Name of the object in errors. */
   readonly what: string;
-  /** Whether to follow the legacy data rules (version 3 or earlier). */
-  readonly isAsBefore: boolean;
 }
 
 /** Parses an object that has an id. */
-function parseWithId(json: JsonScanner, start: number, end: number, { key, what, isAsBefore }: ParseOptions): unknown {
+function parseWithId(json: JsonScanner, start: number, end: number, { key, what }: ParseOptions): unknown {
   const value = json.parse(start, end, what) as object | null;
   const id = typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;
-  if (isAsBefore || typeof id !== 'number' || Number.isSafeInteger(id)) return value;
+  if (typeof id !== 'number' || Number.isSafeInteger(id)) return value;
   let exact: unknown = id;
   json.eachField(start, (name, nameEnd, from, to) => {
     if (json.slice(name, nameEnd) === `"${key}"`) exact = idIn(json, from, to);

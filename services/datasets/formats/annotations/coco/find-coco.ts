@@ -61,7 +61,7 @@ export const coco = annotationFormat('COCO', [cocoWriter, boxTasks], async (sour
         file,
         json,
         source,
-        set: splitOfPath(`${name.replace(/\.json$/, '')}/-`, source.dataRules),
+        set: splitOfPath(`${name.replace(/\.json$/, '')}/-`),
         ...imageFolders(name, source),
       });
   }

@@ -77,7 +77,7 @@ function candidateFiles({ images }: AnnotationSource): string[] {
 /** Returns the files that are called masks. If there are none, a PNG next to a JPEG of the same name is one. */
 async function namedMasks(files: readonly string[], source: AnnotationSource): Promise<ReadonlySet<string>> {
   const called = files.filter(isCalledMask);
-  const annotated = called.length > 0 && !source.isAsBefore ? await namesInCvat(source) : new Set();
+  const annotated = called.length > 0 ? await namesInCvat(source) : new Set();
   const named = called.filter((file) => !annotated.has(path.posix.basename(file)));
   if (named.length > 0) return new Set(named);
   const photographs = new Set(files.filter((file) => /\.jpe?g$/i.test(file)).map(withoutExtension));

@@ -27,7 +27,7 @@ export async function openMasks(
 ): Promise<DatasetMasks> {
   const summaries = await summarizeMasks(masks, source);
   const all = [...summaries.values()];
-  const isRaw = source.isAsBefore || published !== undefined || colorMapFile(source) !== undefined;
+  const isRaw = published !== undefined || colorMapFile(source) !== undefined;
   const reader = isRaw ? rawReader : maskReader(all);
   const legend = await findMaskLegend(source, all.map(reader.levels), published);
   const readOne = async (mask: MaskFile): Promise<ListedMask> => {

@@ -97,17 +97,6 @@ test('a data.yaml may refer to images outside its own folder', async (context) =
   });
 });
 
-test('a run resumed from an older release still ignores the splits in data.yaml', async (context) => {
-  const root = await temporaryFolder(context);
-  const yaml = 'train: images/first\nval: images/second\nnames: [cat]\n';
-  await writeFiles(root, { ...labeled('images/first/a.jpg', 'images/second/b.jpg'), 'data.yaml': yaml });
-  const { taken } = await loadImages(`${root}/data.yaml`, 'boxes', 3);
-  assert.deepEqual(
-    taken.map(({ set }) => set),
-    [undefined, undefined],
-  );
-});
-
 test('the dataset folder is inferred as the common parent of the split paths in data.yaml', async (context) => {
   const root = await folderWith(context, {
     'pets/images/a/1.jpg': '',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { folderWith, temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
-import { boxLines, loadImages, photograph } from '../testing/load-images.ts';
+import { loadImages, photograph } from '../testing/load-images.ts';
 import { readImageSets } from './image-sets.ts';
 
 const files = {
@@ -16,7 +16,7 @@ test('detection and segmentation each use their own Pascal VOC ImageSets files',
   const root = await folderWith(context, files);
   const known = async (wanted: 'boxes' | 'masks'): Promise<unknown> => {
     const images = ['street 1', 'a', 'b', 'c', 'd'].map((name) => `JPEGImages/${name}.jpg`);
-    const source = { root, files: Object.keys(files), wanted, isAsBefore: false };
+    const source = { root, files: Object.keys(files), wanted };
     const { setOf, isBackground } = await readImageSets(source, { images });
     return images.map((name) => (isBackground(name) ? (setOf(name) ?? 'listed') : 'none'));
   };
@@ -64,7 +64,7 @@ const lists: readonly (readonly [
 for (const [what, texts, sets] of lists) {
   test(`split files define the splits of ${what}`, async (context) => {
     const root = await folderWith(context, texts);
-    const source = { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore: false } as const;
+    const source = { root, files: Object.keys(texts), wanted: 'boxes' } as const;
     const { setOf } = await readImageSets(source, { images: Object.keys(sets) });
     assert.deepEqual(Object.fromEntries(Object.keys(sets).map((image) => [image, setOf(image)])), sets);
   });
@@ -95,12 +95,6 @@ test('images that no Pascal VOC split file lists are skipped with a warning', as
   }
   await writeFiles(root, { [`${of}/ImageSets/Main/train.txt`]: '' });
   assert.equal((await loadImages(root)).taken.length, 3, 'nothing is left to learn from');
-  const before = await loadImages(`${root}/VOCdevkit`, 'boxes', 3);
-  assert.deepEqual(
-    before.taken.map(({ set }) => set),
-    [undefined, undefined, undefined],
-  );
-  assert.equal(boxLines(before).length, 3);
 });
 
 test('the entry v1/a.jpg in train.txt does not match the image v2/a.png', async (context) => {
@@ -108,22 +102,16 @@ test('the entry v1/a.jpg in train.txt does not match the image v2/a.png', async 
   const texts = { 'train.txt': 'v1/a.jpg\nb\n', 'val.txt': Buffer.from('\uFEFFc\r\n', 'utf16le') };
   await writeFiles(root, texts);
   const images = ['v1/a.jpg', 'v2/a.png', 'test/b.jpg', 'c.jpg'];
-  const known = async (isAsBefore: boolean) => {
-    const { setOf, isBackground } = await readImageSets(
-      { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore },
-      { images },
-    );
-    return images.map((name) => (isBackground(name) ? setOf(name) : 'none'));
-  };
-  assert.deepEqual(await known(true), ['train', 'train', 'test', 'none']);
-  assert.deepEqual(await known(false), ['train', 'none', 'test', 'validation']);
+  const { setOf, isBackground } = await readImageSets({ root, files: Object.keys(texts), wanted: 'boxes' }, { images });
+  const sets = images.map((name) => (isBackground(name) ? setOf(name) : 'none'));
+  assert.deepEqual(sets, ['train', 'none', 'test', 'validation']);
 });
 
 test('an image that no split file lists is skipped if there is a train.txt and a second split file', async (context) => {
   const root = await folderWith(context, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
   const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
   const inNone = async (...files: readonly string[]) => {
-    const { isInNone } = await readImageSets({ root, files, wanted: 'boxes', isAsBefore: false }, { images });
+    const { isInNone } = await readImageSets({ root, files, wanted: 'boxes' }, { images });
     return images.filter(isInNone);
   };
   assert.deepEqual(await inNone('train.txt', 'test.txt'), ['b.jpg', 'd.jpg']);
@@ -137,7 +125,7 @@ test('the test images may be in a subfolder of the training folder', async () =>
     { set: 'test', location: '/data/late', isFolder: true },
   ] as const;
   const images = ['a.jpg', 'late/b.jpg', 'later/c.jpg', 'too/late/d.jpg'];
-  const source = { root: '/data', files: [], wanted: 'boxes', isAsBefore: false } as const;
+  const source = { root: '/data', files: [], wanted: 'boxes' } as const;
   const { setOf } = await readImageSets(source, { images, splitPaths });
   assert.deepEqual(images.map(setOf), ['train', 'test', 'train', 'train']);
 });
@@ -146,7 +134,7 @@ test('the split files named in data.yaml take precedence over other split files'
   const root = await temporaryFolder(context);
   const texts = { 'ImageSets/train.txt': 'a', 'ImageSets/val.txt': 'b', 'ImageSets/mine.txt': 'c' };
   await writeFiles(root, texts);
-  const source = { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore: false } as const;
+  const source = { root, files: Object.keys(texts), wanted: 'boxes' } as const;
   const images = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
   assert.deepEqual(images.filter((await readImageSets(source, { images })).isInNone), ['d.jpg']);
   const splitPaths = [
@@ -154,10 +142,4 @@ test('the split files named in data.yaml take precedence over other split files'
     { set: 'test', location: `${root}/ImageSets/mine.txt`, isFolder: false },
   ] as const;
   assert.deepEqual(images.filter((await readImageSets(source, { images, splitPaths })).isInNone), ['b.jpg', 'd.jpg']);
-});
-
-test('a run resumed from an older release still ignores a train.txt in a subfolder', async (context) => {
-  const root = await folderWith(context, { 'in/train.txt': 'a' });
-  const source = { root, files: ['in/train.txt'], wanted: 'boxes', isAsBefore: true } as const;
-  assert.equal((await readImageSets(source, { images: ['in/a.jpg'] })).setOf('in/a.jpg'), undefined);
 });

@@ -2,7 +2,6 @@
 // background images only in these files.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { readFile } from '../../../storage/mounts.ts';
@@ -42,13 +41,12 @@ interface SplitInputs {
   readonly splitPaths?: readonly SplitPath[];
 }
 
-type Source = Pick<AnnotationSource, 'root' | 'files' | 'wanted' | 'isAsBefore' | 'dataRules'>;
+type Source = Pick<AnnotationSource, 'root' | 'files' | 'wanted'>;
 
 export async function readImageSets(
   source: Source,
   { images, splitPaths: paths = [] }: SplitInputs,
 ): Promise<ImageSets> {
-  if (source.isAsBefore) return splitsByName(await splitFilesIn(source));
   const named = paths.filter(({ isFolder }) => !isFolder);
   const lists = paths.length === 0 ? await splitFilesIn(source) : await Promise.all(named.map(readSplitFile));
   const listed = new ListedNames(lists.length === 0 ? [] : images);
@@ -62,8 +60,7 @@ export async function readImageSets(
     const entry = listed.get(image);
     // A folder named after a split takes precedence over a bare file name in a split file.
     return (
-      folder?.set ??
-      (entry?.hasFolder ? entry.set : (commonSplitOfPath(image) ?? entry?.set ?? splitOfPath(image, source.dataRules)))
+      folder?.set ?? (entry?.hasFolder ? entry.set : (commonSplitOfPath(image) ?? entry?.set ?? splitOfPath(image)))
     );
   };
   const sets = new Set(lists.length + paths.length === 0 ? [] : images.map(setOf));
@@ -79,23 +76,20 @@ export async function readImageSets(
 /** Matches split files, but not Pascal VOC's per-class files such as cat_train.txt. */
 const vocSplitFiles = /^(?:(.+)\/)?ImageSets\/(?:(\w+)\/)?(?!.*_(?:train|val|trainval|test)\.txt$)([^/]+)\.txt$/;
 const plainSplitFiles = /^(?:(.+)\/)?()([A-Za-z]+)\.txt$/;
-/** The plain split files of data rules 4 and earlier. */
-const earlierNames = /^(train|val|valid|validation|test)$/;
 
-async function splitFilesIn({ root, files, wanted, isAsBefore, dataRules }: Source): Promise<SplitFile[]> {
+async function splitFilesIn({ root, files, wanted }: Source): Promise<SplitFile[]> {
   const kind = wanted === 'masks' ? 'Segmentation' : 'Main';
   const lists = files.flatMap((file) => {
     const [, folder = '', of, name] = vocSplitFiles.exec(file) ?? plainSplitFiles.exec(file) ?? [];
-    const isLeftOut = name === undefined || (isAsBefore && folder !== '');
-    if (isLeftOut) return [];
-    const set = splitNamed(name, dataRules);
-    const isSplitFile = of !== '' || (isReadBy(4, dataRules) ? earlierNames.test(name) : set !== undefined);
+    if (name === undefined) return [];
+    const set = splitNamed(name);
+    const isSplitFile = of !== '' || set !== undefined;
     return isSplitFile ? [{ file, folder, of, set }] : [];
   });
   const taskLists = lists.filter(({ of }) => of === kind);
   const read = (taskLists.length > 0 ? taskLists : lists).map(async ({ file, folder, set }) => {
     const location = path.join(root, file);
-    return { location, folder, set, lines: await linesIn(location, isAsBefore) };
+    return { location, folder, set, lines: await linesIn(location) };
   });
   return Promise.all(read);
 }
@@ -104,23 +98,9 @@ async function readSplitFile({ location, set }: SplitPath): Promise<SplitFile> {
   return { location, folder: '', set, lines: await linesIn(location) };
 }
 
-async function linesIn(file: string, isAsBefore = false): Promise<string[]> {
+async function linesIn(file: string): Promise<string[]> {
   const bytes = await readFile(file);
-  const text = isAsBefore ? null : decodeText(bytes);
+  const text = decodeText(bytes);
   const lines = (typeof text === 'string' ? text : bytes.toString()).split(/\r?\n/).map((line) => line.trim());
   return lines.filter((line) => line !== '');
-}
-
-/** Legacy data rules: matches images to splits by base name only. */
-function splitsByName(lists: readonly SplitFile[]): ImageSets {
-  const listed = new Map<string, SplitName | undefined>();
-  const stemOf = (file: string): string => path.posix.basename(file).replace(/\.(jpe?g|png|bmp|tiff?|webp)$/i, '');
-  for (const { set, lines } of lists)
-    for (const line of lines) listed.set(stemOf(line), set ?? listed.get(stemOf(line)));
-  return {
-    splitFiles: lists.map(({ location }) => location),
-    setOf: (image) => commonSplitOfPath(image) ?? listed.get(stemOf(image)),
-    isBackground: (image) => listed.has(stemOf(image)),
-    isInNone: () => false,
-  };
 }

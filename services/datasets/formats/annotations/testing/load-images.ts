@@ -1,6 +1,5 @@
 // Test support: reads all annotated images of a dataset.
 
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import { type Annotations, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
@@ -17,12 +16,8 @@ interface LoadedImages {
   readonly missing: readonly string[];
 }
 
-export async function loadImages(
-  location: string,
-  labels: AnnotationType = 'boxes',
-  dataRules?: EarlierRules,
-): Promise<LoadedImages> {
-  const options = { of: imageModality, labels, dataRules };
+export async function loadImages(location: string, labels: AnnotationType = 'boxes'): Promise<LoadedImages> {
+  const options = { of: imageModality, labels };
   const { samples, column, warnings } = await listSamplesAt(location, 'spec.data.source', options);
   const taken = samples.map((sample) => ({ ...sample, regions: unpackAnnotations(sample.regions as Uint8Array) }));
   return { taken, names: column.annotationClasses, warnings, missing: column.missing };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LabelColumn } from '../../../sample-list.ts';
-import { findOutliers, parsePlainNumber, readNumbers } from './number-labels.ts';
+import { findOutliers, readNumbers } from './number-labels.ts';
 
 function column(labels: readonly string[], separator?: string): LabelColumn {
   return { labels, separator, locationOf: (label) => `list.csv:${labels.indexOf(label) + 2}` };
@@ -117,15 +117,6 @@ test('the extremes of a long-tailed, symmetric or uniform distribution are not o
   const angles = Array.from({ length: 41 }, (_, i) => ((i - 20) / 20).toFixed(2));
   const ages = Array.from({ length: 99 }, (_, i) => String(i + 1));
   for (const labels of [tail, angles, ages]) assert.deepEqual(readNumbers(column(labels, ','), 'x').warnings, []);
-});
-
-test('the parser for plain numbers rejects a blank label, "Infinity" and "1,5"', () => {
-  assert.deepEqual(['1.250', ' -3e2 '].map(parsePlainNumber), [1.25, -300]);
-  for (const label of [' ', '1,5', 'Infinity'])
-    assert.throws(() => parsePlainNumber(label), {
-      code: 'DataInvalid',
-      message: `found the label "${label}"; expected a number`,
-    });
 });
 
 test('a column with the regression labels 1.250 and 2,375 is rejected because the decimal mark is ambiguous', () => {

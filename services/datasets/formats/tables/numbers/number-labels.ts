@@ -36,13 +36,6 @@ export function readNumbers(column: LabelColumn, field: string): NumberLabels {
   };
 }
 
-/** Legacy data rules: parses each label independently, with a decimal point. */
-export function parsePlainNumber(label: string): number {
-  const value = label.trim() === '' ? Number.NaN : Number(label);
-  if (Number.isFinite(value)) return value;
-  throw new ThawError('DataInvalid', `found the label "${label}"; expected a number`);
-}
-
 /**
  * Returns a label's value. A label that is valid in only one notation uses that one, whatever the column's notation.
  */

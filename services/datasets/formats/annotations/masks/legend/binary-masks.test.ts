@@ -123,11 +123,6 @@ test('an anti-aliased mask in a dataset of binary masks is converted to binary',
   await assert.rejects(loadImages(root, 'masks'), /04\.png: .*value 2 at 2, 1; .*0 and 255/);
 });
 
-test("a run resumed from an older release still reads a mask's anti-aliased gray levels as classes", async (context) => {
-  const root = await folderWith(context, { 'images/a.jpg': image, 'masks/a.png': drawn(grays) });
-  assert.deepEqual((await loadImages(root, 'masks', 3)).names, ['background', '64', '100']);
-});
-
 /** Returns the values that a mask is read as, if the encoding is inferred from `examined`. */
 async function readAfter(examined: readonly PngValues[], mask: PngValues): Promise<number[]> {
   const reader = maskReader(await Promise.all(examined.map((one) => summaryOf(async () => one))));

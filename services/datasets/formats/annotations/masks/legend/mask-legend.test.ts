@@ -14,13 +14,7 @@ type Files = Readonly<Record<string, string>>;
 /** Infers the legend from the levels of each mask. */
 async function legendOf(context: TestContext, files: Files, masks: readonly (readonly number[])[]) {
   const root = await folderWith(context, files);
-  const options = {
-    field: 'data',
-    of: imageModality,
-    wanted: 'masks',
-    isAsBefore: false,
-    ledger: new InputLedger(),
-  } as const;
+  const options = { field: 'data', of: imageModality, wanted: 'masks', ledger: new InputLedger() } as const;
   return findMaskLegend({ ...options, root, files: Object.keys(files), images: [] }, masks);
 }
 

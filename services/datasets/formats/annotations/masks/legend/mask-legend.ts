@@ -45,7 +45,7 @@ export async function findMaskLegend(
   if (published) return published;
   const list = await findClassList(source);
   if (list) source.ledger.useFile(list.file);
-  const legend = list ? namedLegend(list, masks) : plainLegend(masks, source);
+  const legend = list ? namedLegend(list, masks) : plainLegend(masks);
   if (countWith(masks, white) === 0) return legend;
   const name = legend.classOf(white, { kind: 'grey', palette: [] });
   const reading = name === null ? 'marks unlabeled pixels' : name ? `is the class "${name}"` : 'is invalid';
@@ -100,7 +100,7 @@ function spreadLegend({ file, names }: ClassList, masks: MaskLevels, hasBackgrou
 }
 
 /** Builds the legend without a class list: binary masks, or classes named after their pixel values. */
-function plainLegend(masks: MaskLevels, { isAsBefore }: AnnotationSource): MaskLegend {
+function plainLegend(masks: MaskLevels): MaskLegend {
   const top = [white, 1].find((level) => areBinary(masks, level));
   if (top !== undefined) {
     return {
@@ -110,7 +110,7 @@ function plainLegend(masks: MaskLevels, { isAsBefore }: AnnotationSource): MaskL
       expected: `only 0 and ${top}, as in the other masks, or a classes.txt with class names`,
     };
   }
-  const isWhiteUnlabeled = isAsBefore || !isWhiteAClass(masks);
+  const isWhiteUnlabeled = !isWhiteAClass(masks);
   const naming = 'mask classes are named after their pixel values';
   const unlabeled = isWhiteUnlabeled && countWith(masks, white) > 0 ? ', and 255 marks unlabeled pixels' : '';
   const nameOf = (level: number): string | null => (level === white && isWhiteUnlabeled ? null : String(level));
