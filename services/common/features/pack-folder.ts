@@ -141,7 +141,7 @@ function evict(level: StoredLevel, bytes: number): number {
   return level.bytes;
 }
 
-/** Removes old temporary files, and the files of earlier formats. */
+/** Removes old temporary files, and the files of other formats. */
 function removeLeftovers(directory: string, now: Date): void {
   for (const name of namesIn(directory).filter((one) => one.includes('.pack') && !isPackName(one))) {
     const file = path.join(directory, name);

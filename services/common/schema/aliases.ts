@@ -1,4 +1,4 @@
-// Job file names that have two spellings. Users write the standard name. The older name stays valid as an alias, and is the
+// Job file names that have two spellings. Users write the standard name. The other name is valid as an alias, and is the
 // one that resolved jobs, digests and reports store, so both spellings give the same job.
 
 import { z } from 'zod';

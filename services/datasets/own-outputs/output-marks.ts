@@ -5,11 +5,10 @@ import { createReadStream, readFileSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import path from 'node:path';
 import { failStorage } from '@thaw/common/errors/storage-failed.ts';
+import { drawingsMarkName } from '@thaw/results/migration/unmarked-outputs.ts';
 import { z } from 'zod';
 
 export const marksName = '.thaw-outputs';
-/** Written by release 0.6.0 into a folder that has only drawings or masks. */
-export const drawingsMarkName = '.thaw-drawings';
 
 const markSchema = z.object({
   version: z.literal(1),

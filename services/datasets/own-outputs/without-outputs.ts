@@ -5,11 +5,12 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { TextList } from '@thaw/common/data/columns.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { drawingsMarkName } from '@thaw/results/migration/unmarked-outputs.ts';
 import { modalities } from '@thaw/tasks/tasks.ts';
 import { isMetadataFile } from '../formats/accounting/metadata.ts';
 import { storageOf } from '../storage/mounts.ts';
 import type { FolderListing, WalkedFolder } from '../storage/storage.ts';
-import { drawingsMarkName, marksName, type OutputKind, parseMarks } from './output-marks.ts';
+import { marksName, type OutputKind, parseMarks } from './output-marks.ts';
 import { outputName, signedFile, signedKind } from './output-signatures.ts';
 
 export interface DatasetListing extends FolderListing {

@@ -52,9 +52,9 @@ export interface TrainedModel {
   readonly columns?: ColumnNames | undefined;
   /** The job's `data.ignore`. */
   readonly ignore?: readonly string[] | undefined;
-  /** Label format of the training data. Absent if Thaw cannot write that format, and for models from older releases. */
+  /** Label format of the training data. Absent if Thaw cannot write that format, or if it was not recorded. */
   readonly labelForm?: string | undefined;
-  /** The typical duration of the training clips; absent for other samples, and for models from older releases. */
+  /** The typical duration of the training clips; absent for other samples, or if it was not recorded. */
   readonly clipSeconds?: number | undefined;
   /** Test-time views whose predictions are averaged; absent for a single view. */
   readonly testViews?: TestViews | undefined;
@@ -62,7 +62,7 @@ export interface TrainedModel {
   readonly temperature: number;
   /** Per-label decision thresholds in output order. Only multi-label models have them. */
   readonly thresholds?: readonly number[] | undefined;
-  /** A detector's tuned confidence threshold; absent for models from older releases. */
+  /** A detector's tuned confidence threshold; absent if none was tuned. */
   readonly confidenceThreshold?: number | undefined;
 }
 

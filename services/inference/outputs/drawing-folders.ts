@@ -4,11 +4,9 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { markOutputs, readMarks } from '@thaw/datasets/own-outputs/output-marks.ts';
+import { unmarkedMask } from '@thaw/results/migration/unmarked-outputs.ts';
 import { isForeignFile } from '@thaw/terminal/command/local-paths.ts';
 import type { Destination } from '@thaw/terminal/command/protect-inputs.ts';
-
-/** The resolution that sharp writes after a PNG header. It identifies the unmarked masks of release 0.6.0. */
-const ownMask = /IHDR.{9,21}pHYs\0\0.{2}\0\0.{2}[^\0]/s;
 
 /** Marks the files before they are written. Throws OutputConflict for a mask of the user's, or StorageFailed. */
 export async function claimDrawings({ option, writes: files = [] }: Destination): Promise<void> {
@@ -19,7 +17,7 @@ export async function claimDrawings({ option, writes: files = [] }: Destination)
   const kind = option === '--masks' ? 'mask' : 'drawing';
   const marked = new Set(readMarks(folder).map(({ name }) => name));
   for (const file of kind === 'mask' ? writes : []) {
-    if (marked.has(path.basename(file)) || !existsSync(file) || !(await isForeignFile(file, ownMask))) continue;
+    if (marked.has(path.basename(file)) || !existsSync(file) || !(await isForeignFile(file, unmarkedMask))) continue;
     const found = `${file} exists and was not written by \`thaw predict\``;
     throw new ThawError('OutputConflict', `${option}: ${found}; choose another folder, or remove the file first`);
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { InferenceContext } from '../inference-context.ts';
 import { ResultJournal } from './result-journal.ts';
-import { releasedKeys } from './result-keys.ts';
+import { buildKeys } from './result-keys.ts';
 
 for (const [storage, folder, expected] of [
   ['on a disk', '/out', 3600],
@@ -24,10 +24,10 @@ for (const [storage, folder, expected] of [
   });
 }
 
-it('the results of release 0.5.0 hold for clips, unless they may be of an AVI file', async () => {
+it('results that are keyed by a build hold for clips, unless they may be of an AVI file', async () => {
   const files = ['a.mp4', 'b.AVI', '-'].map((name) => ({ name, file: name }));
   const samples = [...files, { name: 'c', file: 'c.tar', piece: { offset: 0, bytes: 1 } }];
   const context = { scratch: '/scratch' } as InferenceContext;
-  const keys = await releasedKeys(context, samples, { task: 'videoClassification', settings: {} });
+  const keys = await buildKeys(context, samples, { task: 'videoClassification', settings: {} });
   assert.deepEqual([...keys.keys()], files.slice(0, 1));
 });

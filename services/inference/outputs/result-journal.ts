@@ -12,7 +12,7 @@ import type { InferenceContext } from '../inference-context.ts';
 import type { InputPart } from '../inputs/input-parts.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import type { JournalFolder, OutputFile } from './output-file.ts';
-import { type ResultSource, releasedKeys, resultKeys } from './result-keys.ts';
+import { buildKeys, type ResultSource, resultKeys } from './result-keys.ts';
 
 /** A result waits at most this long for others to share its segment. A kill loses only the waiting results. */
 const waitMilliseconds = 1000;
@@ -209,7 +209,7 @@ export class ResultJournal<Result> {
     const countStale = (): number =>
       this.#segmentOf.size - new Set(this.finished().map((one) => this.#keys.get(one))).size;
     if (countStale() > 0)
-      for (const [sample, key] of await releasedKeys(this.#context, this.remaining(), source))
+      for (const [sample, key] of await buildKeys(this.#context, this.remaining(), source))
         if (this.#segmentOf.has(key)) this.#keys.set(sample, key);
     this.#stale = countStale();
     const shown = this.#shownFolders();

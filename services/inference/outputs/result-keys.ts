@@ -8,6 +8,7 @@ import { statSample } from '@thaw/common/data/frames/frame-folder.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
+import { isResultUnchanged, journalBuild } from '@thaw/results/migration/journal-keys.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { fromStdin, type NamedFile } from '../inputs/named-file.ts';
@@ -30,26 +31,17 @@ export function resultKeys(
   return keysOf(context, samples, versionOf(task), settings);
 }
 
-/** Release 0.5.0 had its build in the keys, in place of the versions that determine a result. */
-const releasedBuild = '0.5.0+18979d79ce';
-
-/** The versions under which that release's results are still right, and for which samples. */
-const sameAsReleased: Readonly<Record<string, (sample: NamedFile) => boolean>> = {
-  'results 1, numerics 2, pictures 2': () => true,
-  'results 1, numerics 2, texts 1': () => true,
-  // Clips of AVI files could be gray. A member of a tar shard or a piped video may be one.
-  'results 1, numerics 2, clips 4': ({ name, file, piece }) =>
-    !piece && name !== fromStdin && !/\.(avi|divx)$/i.test(file),
-};
-
-/** Returns the keys of release 0.5.0 for the samples whose results have not changed since. */
-export async function releasedKeys(
+/** Returns the keys in a journal that is keyed by a build, for the samples whose results in it are still right. */
+export async function buildKeys(
   context: InferenceContext,
   samples: readonly NamedFile[],
   { task, settings }: ResultSource,
 ): Promise<Map<NamedFile, string>> {
-  const unchanged = samples.filter(sameAsReleased[versionOf(task)] ?? (() => false));
-  const keys = await keysOf(context, unchanged, releasedBuild, settings);
+  const version = versionOf(task);
+  const unchanged = samples.filter(({ name, file, piece }) =>
+    isResultUnchanged(version, { file, isWholeFile: !piece && name !== fromStdin }),
+  );
+  const keys = await keysOf(context, unchanged, journalBuild, settings);
   return new Map(unchanged.map((sample, index) => [sample, keys[index] as string]));
 }
 

@@ -25,7 +25,7 @@ export interface ClassMetrics {
   readonly precision: number;
   readonly recall: number;
   readonly f1: number;
-  /** Number of samples of the class. `predicted` counts predictions of the class, and is absent in older reports. */
+  /** Number of samples of the class. `predicted` counts its predictions, and is absent if not recorded. */
   readonly support: number;
   readonly predicted?: number;
 }

@@ -72,7 +72,7 @@ export interface MetricTable {
 
 export interface ReportedClass extends ClassMetrics {
   readonly class: string;
-  /** Number of samples of the class in each split; absent in older reports. */
+  /** Number of samples of the class in each split; absent if the report did not record it. */
   readonly samples?: Readonly<Record<SplitName, number>>;
 }
 

@@ -2,7 +2,8 @@
 // other folders or with a prefix on the file name. A path that exists as written always wins.
 
 import path from 'node:path';
-import { drawingsMarkName, readMarks } from '../../own-outputs/output-marks.ts';
+import { drawingsMarkName } from '@thaw/results/migration/unmarked-outputs.ts';
+import { readMarks } from '../../own-outputs/output-marks.ts';
 import { kindOf, resolveListed, storageOf } from '../../storage/mounts.ts';
 import { type Entry, isSystemEntry } from '../../storage/storage.ts';
 import { FileSpellings } from './file-spellings.ts';

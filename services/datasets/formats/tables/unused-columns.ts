@@ -58,7 +58,7 @@ export function accountForTable(
   const mayPair = of.canBeInline && hasInlineSamples && label !== undefined && textPair === undefined;
   const texts = mayPair ? otherTexts(table, used) : [];
   const remedyFor = (name: string): string | undefined => {
-    // A split column with another name is not used automatically, because existing jobs split such tables by fractions.
+    // A split column with another name is not used automatically, because that would change the splits of existing job files.
     if (split === undefined && asSplitColumn(table, header.indexOf(name)) !== undefined)
       return `to use it as the splits, set data.columns: {split: "${name}"}`;
     if (texts.includes(name))

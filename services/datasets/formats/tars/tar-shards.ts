@@ -97,7 +97,8 @@ async function readTars(
 
 /** Returns the class list next to the tars, or else the only one in the dataset card. */
 async function classListOf(root: string, files: readonly string[]): Promise<ClassList | null> {
-  // In a bucket, tars that a pattern names use the class list next to them. On a disk, that would change released jobs.
+  // In a bucket, tars that a pattern names use the class list next to them. On a disk, that would
+  // change the classes of existing jobs.
   const storage = storageOf(root);
   const siblings = storage.isRemote ? (storage.entriesOf(root) ?? []).map(({ name }) => name) : [];
   const list = await findClassList({ root, files: files.length > 0 ? files : siblings });

@@ -46,7 +46,7 @@ const [prerollBytesMax, prerollFramesMax] = [2 ** 25, 500];
 
 /**
  * Center sampling drops only non-reference frames before the clip. A dropped frame is not checked for corruption, so
- * another choice would change which samples of a released job are bad.
+ * another choice would change which samples of an existing job are bad.
  */
 async function prerollCondition(track: Track, first: number, read: FileReader): Promise<string | null> {
   const before = track.frames.filter(({ decodingSeconds }) => decodingSeconds < first);

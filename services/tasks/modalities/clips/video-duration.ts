@@ -32,7 +32,7 @@ export function scannedSeconds(timeline: Timeline): FileSeconds {
 
 /**
  * Returns the end of the last packet in decoding order. With B-frames that is a few frames before the end of the video,
- * but it determines the frames that released versions took from such files.
+ * but it determines which frames of such files existing models were trained on.
  */
 export function decodedSeconds(timeline: Timeline): number {
   const { dts = Number.NaN, seconds = 0 } = timeline.packets.at(-1) ?? {};

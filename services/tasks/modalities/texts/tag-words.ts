@@ -13,7 +13,7 @@ import { identifiersIn } from './word-segmentation.ts';
 export interface WordEncoder extends PartEncoder {
   /** The special tokens before and after a text. */
   readonly ends: readonly [begin: readonly number[], end: readonly number[]];
-  /** Whether words are tokenized in context. Models trained by earlier releases tokenize each word separately. */
+  /** Whether words are tokenized in context, instead of separately. */
   readonly keepsTokens?: boolean | undefined;
   /** Whether a mention, a hashtag or a name with underscores is one word. */
   readonly joinsIdentifiers?: boolean | undefined;
@@ -75,12 +75,12 @@ function joinWords(words: readonly EncodedWord[], spans: readonly TextWord[]): E
 }
 
 /** Matches a run of letters and digits, or any other single non-space character. */
-const legacyWordPattern = /[\p{L}\p{M}\p{N}]+|[^\s\p{L}\p{M}\p{N}]/gu;
+const plainWordPattern = /[\p{L}\p{M}\p{N}]+|[^\s\p{L}\p{M}\p{N}]/gu;
 
-/** Tokenizes each word separately, as earlier releases did. */
+/** Tokenizes each word separately, for a model that was trained without `keepsTokens`. */
 function encodeWordsSeparately(text: string, encodePart: WordEncoder['encodePart']): EncodedWord[] {
   let before = 0;
-  return Array.from(text.matchAll(legacyWordPattern)).flatMap(({ 0: word, index }) => {
+  return Array.from(text.matchAll(plainWordPattern)).flatMap(({ 0: word, index }) => {
     // Include the leading space, which is part of the token in the GPT-2 and RoBERTa vocabularies.
     const end = index + word.length;
     const ids = encodePart(text.slice(before, end));

@@ -18,9 +18,9 @@ export interface TextSettings {
   readonly tokensMax?: number | undefined;
   /** Whether texts are split into words before tokenization, for per-word predictions. */
   readonly hasWords?: true | undefined;
-  /** Whether words are tokenized in context; absent in models trained by earlier releases. */
+  /** Set if words are tokenized in context; absent if they are tokenized separately. */
   readonly keepsTokens?: true | undefined;
-  /** Whether a mention, a hashtag or a name with underscores is one word; absent in models of earlier releases. */
+  /** Set if a mention, a hashtag or a name with underscores is one word; absent if its symbols split it. */
   readonly joinsIdentifiers?: true | undefined;
   /** Set if each text is padded only to the length of its bucket; otherwise all are padded to `tokens`. */
   readonly hasBuckets?: true | undefined;

@@ -52,7 +52,7 @@ function classTable(
     const all = precisions[label];
     const { precision, recall, labeled } = predictionCounts(sums, label);
     const ratios = [all?.[iou50Index], all && meanOf(averaged(all)), precision, recall];
-    // Folds that earlier releases tested have only the counts of mAP.
+    // A stored fold may have only the counts of mAP.
     return [name, Math.max(labeled, objects[label] ?? 0), ...ratios.map(metricCell)];
   });
   return { columns: ['class', `${noun}s`, 'AP50', 'AP', 'precision', 'recall'], rows };

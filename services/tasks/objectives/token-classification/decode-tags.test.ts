@@ -18,7 +18,7 @@ test('Viterbi decoding gives all words of an entity the same type', () => {
   assert.deepEqual(decoded(mixedTypes, 'viterbi'), ['B-ORG', 'I-ORG', 'O']);
 });
 
-test('NER models from older releases predict the most probable tag of each word', () => {
+test('NER models without Viterbi decoding predict the most probable tag of each word', () => {
   assert.deepEqual(decoded(mixedTypes), ['B-LOC', 'I-ORG', 'O']);
 });
 

@@ -7,7 +7,7 @@ import { tagOf, typeOf } from './bio-tags.ts';
 /** Keeps a probability that underflowed to 0 from making all sequences equally unlikely. */
 const probabilityMin = 1e-45;
 
-/** `words` has the probabilities of each word's tags. Models of earlier releases choose each word's tag separately. */
+/** `words` has the probabilities of each word's tags. Without a `decoding`, each word's tag is chosen separately. */
 export function decodeTags(words: readonly Float32Array[], decoding: GridSize['decoding']): number[] {
   return decoding === 'viterbi' ? viterbi(words) : words.map(argmax);
 }

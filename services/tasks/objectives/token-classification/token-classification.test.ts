@@ -93,6 +93,6 @@ test('the NER output layer matches the token classifier of the transformers libr
   const outputOf = (mayUseViterbi: boolean) =>
     tokenClassification.output({ names, values: [] }, { kind: 'crossEntropy' }, { mayUseViterbi });
   assert.deepEqual(outputOf(true), [{ ...layer, decoding: 'viterbi' }]);
-  assert.deepEqual(outputOf(false), [layer], 'runs of 0.3.0 keep their decoding');
+  assert.deepEqual(outputOf(false), [layer], 'a model without Viterbi decoding keeps its output');
   assert.deepEqual(typesIn(names), ['LOC', 'PER']);
 });
