@@ -35,11 +35,11 @@ export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknow
 export function withoutSources({ model, data, retention }: ResolvedJob) {
   const { source: _model, weights: _weights, adapters, ...modelRules } = model;
   const { source: _data, format: _format, columns: _columns, encoding: _encoding, ...dataSettings } = data;
-  const { ignore: _ignore, badSampleFloor: _floor, split, ...dataRules } = dataSettings;
+  const { ignore: _ignore, badSampleFloor: _floor, split, ...digestedData } = dataSettings;
   return {
     // Adapters loaded from a file are already covered by the model digest.
     model: { ...modelRules, ...(adapters && 'rank' in adapters && { adapters }) },
-    data: { ...dataRules, split: split.kind === 'explicit' ? { kind: split.kind } : split },
+    data: { ...digestedData, split: split.kind === 'explicit' ? { kind: split.kind } : split },
     // The data digest covers the previous task's samples.
     retention: retention && { maxDrop: retention.maxDrop, onExceed: retention.onExceed },
   };

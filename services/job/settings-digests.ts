@@ -24,7 +24,7 @@ export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
   const { model, data, retention } = withoutSources(job);
   // A reused stage's bad samples are checked against the job's own limit.
   // Test views apply only after the last stage. Validation uses a single view.
-  const { maxBadSamples: _limit, testViews: _testViews, ...dataRules } = data;
+  const { maxBadSamples: _limit, testViews: _testViews, ...digestedData } = data;
   // `microBatch` is only a default here; each stage's digest includes its resolved value.
   const { microBatch: _microBatch, ...trainRules } = train;
   // These fields set the trainers' number, device and cache sizes. The engine class and the determinism check cover
@@ -35,7 +35,7 @@ export function jobSettingsDigest(job: ResolvedJob, rules: string): Digest {
     ...rest,
     rules,
     model,
-    data: dataRules,
+    data: digestedData,
     train: trainRules,
     trainers: trainerRules,
     ...(retention && { retention }),
