@@ -6,10 +6,7 @@ it('a pod prefers to be scheduled on a node where its PVC is already in use', ()
   const terms = workspaceAffinity('results').podAffinity.preferredDuringSchedulingIgnoredDuringExecution;
   assert.deepEqual(
     terms.map(({ weight, podAffinityTerm }) => [weight, podAffinityTerm.labelSelector.matchLabels]),
-    [
-      [100, { 'thaw.dev/workspace': 'results' }],
-      [1, { 'thaw.dev/role': 'coordinator' }],
-    ],
+    [[100, { 'thaw.dev/workspace': 'results' }]],
   );
   for (const { podAffinityTerm } of terms) assert.equal(podAffinityTerm.topologyKey, 'kubernetes.io/hostname');
 });

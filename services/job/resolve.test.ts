@@ -161,10 +161,8 @@ test('a job with trainers.threads above 1 is rejected if the engine falls back t
 
 test('augmentation makes eight copies of each sample by default', () => {
   const flips = { augment: [{ flip: {} }] };
-  const viewsOf = (data: object, overrides = {}): number =>
-    resolvedTinyJob({ spec: { data } }, { overrides }).data.views;
+  const viewsOf = (data: object): number => resolvedTinyJob({ spec: { data } }).data.views;
   assert.deepEqual([viewsOf({}), viewsOf(flips), viewsOf({ ...flips, views: 1 })], [1, 8, 1]);
-  assert.deepEqual([viewsOf(flips, { views: 1 }), viewsOf({ ...flips, views: 3 }, { views: 1 })], [1, 3]);
 });
 
 test('the model.dropout option either keeps the pretrained dropout rates or overrides them with one rate', () => {

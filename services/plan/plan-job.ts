@@ -1,6 +1,7 @@
 // Builds the JobPlan, the description of a prepared job that the coordinator's core works from.
 
 import { classCounts, classSizes } from '@thaw/common/data/class-counts.ts';
+import type { Digest } from '@thaw/common/data/digest.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { evaluationPartCount } from '@thaw/common/data/evaluation-parts.ts';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
@@ -10,6 +11,7 @@ import { sumOf } from '@thaw/common/data/sum.ts';
 import { boundedText } from '@thaw/common/errors/thaw-error.ts';
 import { chunkCount } from '@thaw/common/features/chunk-count.ts';
 import { release } from '@thaw/common/system/version.ts';
+import type { ChunkedData } from '@thaw/datasets/chunking/chunk-samples.ts';
 import { windowCounts } from '@thaw/datasets/chunking/chunk-videos.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { modelOutput } from '@thaw/graph/model-output.ts';
@@ -18,9 +20,22 @@ import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { jobSettingsDigest } from '@thaw/job/settings-digests.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
-import type { RunParts } from './plan-run.ts';
-import type { PreparedJob } from './prepared-job.ts';
+import type { TrainableModel } from './build-model.ts';
+import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import type { PreviousClassifier } from './previous-task.ts';
+import type { DatasetFacts } from './stored-dataset.ts';
 import { estimateTimes } from './time-estimates.ts';
+
+export interface RunParts
+  extends Pick<ChunkedData, 'data'>,
+    Pick<DatasetFacts, 'prompts' | 'questions'>,
+    Pick<PreparedJob, 'clipSeconds' | 'dataWarnings'> {
+  readonly job: ResolvedJob;
+  readonly jobDigest: Digest;
+  readonly stages: readonly PreparedStage[];
+  readonly model: TrainableModel;
+  readonly previousTask: PreviousClassifier | null;
+}
 
 /** A job of this size does not wait for all its replicas, some of which may wait a long time for a node. */
 const earlyStartSamplesMin = { videos: 1000, others: 20_000 };

@@ -2,36 +2,20 @@
 // a stopped run gets the same plan from what it has stored.
 
 import path from 'node:path';
-import type { Digest } from '@thaw/common/data/digest.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
-import type { ChunkedData } from '@thaw/datasets/chunking/chunk-samples.ts';
 import { listPage } from '@thaw/fetching/list-objects.ts';
 import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { lossMaskStats } from '@thaw/job/loss-mask-stats.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { baseShards } from '@thaw/job/schema/data.ts';
-import type { TrainableModel } from './build-model.ts';
 import { withJobLocation } from './error-locations.ts';
 import { jobWarnings } from './job-warnings.ts';
 import { learningRateWarnings, localRateWarnings } from './learning-rate-warnings.ts';
-import { planJob, sampleCounts } from './plan-job.ts';
-import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import { planJob, type RunParts, sampleCounts } from './plan-job.ts';
+import type { PreparedJob } from './prepared-job.ts';
 import { preprocessingWarnings } from './preprocessing-pods.ts';
-import type { PreviousClassifier } from './previous-task.ts';
 import { precisionWarnings, scheduleWarnings } from './schedule-warnings.ts';
-import type { DatasetFacts } from './stored-dataset.ts';
-
-export interface RunParts
-  extends Pick<ChunkedData, 'data'>,
-    Pick<DatasetFacts, 'prompts' | 'questions'>,
-    Pick<PreparedJob, 'clipSeconds' | 'dataWarnings'> {
-  readonly job: ResolvedJob;
-  readonly jobDigest: Digest;
-  readonly stages: readonly PreparedStage[];
-  readonly model: TrainableModel;
-  readonly previousTask: PreviousClassifier | null;
-}
 
 interface Locations {
   readonly baseDir: string;

@@ -23,7 +23,13 @@ const preprocessing: PhaseStatus = {
 const during = (operation: string, action: string, phase: string, left = 0): PhaseStatus => ({
   state: 'Training',
   reason: 'validating on a subset',
-  progress: { phase, phaseDone: 3, phaseTotal: 9, phaseRemainingSeconds: left, outlook: { ...outlook, operation, action } },
+  progress: {
+    phase,
+    phaseDone: 3,
+    phaseTotal: 9,
+    phaseRemainingSeconds: left,
+    outlook: { ...outlook, operation, action },
+  },
 });
 
 const cases: readonly (readonly [PhaseStatus, string])[] = [

@@ -22,7 +22,7 @@ export function trainersExpected({ trainersWanted, guests }: JobStatus__Output):
 
 /** Whether the job takes training steps. */
 export function isStepping({ outlook }: Pick<JobProgress__Output, 'outlook'>): boolean {
-  return outlook?.action === 'trained' && outlook.operation !== 'Starting';
+  return !outlook || (outlook.action === 'trained' && outlook.operation !== 'Starting');
 }
 
 /** Whether the stage, epoch and step describe what the job is doing. */

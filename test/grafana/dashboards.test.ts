@@ -169,7 +169,7 @@ describe('the job dashboard', { skip: skipWithoutPrometheus() }, () => {
     const metric = (set: string, name: string): string => coordinator('metric', `set="${set}", metric="${name}"`);
     const input = {
       [coordinator('stage_info', 'stage="lora"')]: '1x10',
-      [metric('train', 'loss')]: '2x10',
+      [metric('smoothed', 'loss')]: '2x10',
       [metric('train', 'accuracy')]: '1x10',
       [metric('validation', 'accuracy')]: '0.5x10',
       [metric('subset', 'accuracy')]: '0.75x10',

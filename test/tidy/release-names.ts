@@ -2,7 +2,8 @@
 
 import type { Source } from './parse-sources.ts';
 
-const releaseName = /(?<![\w.@^~=-])0\.[1-9]\d*\.0(?![\w.]\w)|\b(earlier|older) (releases?|versions? of Thaw|Thaw)\b/i;
+const releaseName =
+  /(?<![\w.@^~=-])0\.(1\d|[1-9])\.0(?![\w.]\w)|\b(earlier|older) (releases?|versions? of Thaw|Thaw)\b/i;
 
 export function releaseNames(sources: readonly Source[]): string[] {
   return sources

@@ -88,12 +88,12 @@ for (const { what, damage, said } of [
 }
 
 it('a checkpoint file with an unsupported format or numerics version is rejected', () => {
-  const file = { kind: 'thaw-snapshot', version: 1, numericsVersion: 0 };
+  const file = { kind: 'thaw-snapshot', version: 1, numericsVersion: 99 };
   assert.throws(
-    () => decodeCheckpoint(JSON.stringify({ ...file, version: 4 }), 'it'),
-    /it: found thaw-snapshot version 4; expected thaw-snapshot version 1 to 3/,
+    () => decodeCheckpoint(JSON.stringify({ ...file, version: 5 }), 'it'),
+    /it: found thaw-snapshot version 5; expected thaw-snapshot version 1 to 4/,
   );
-  assert.throws(() => decodeCheckpoint(JSON.stringify(file), 'it'), /it: .*numerics version 0\b/);
+  assert.throws(() => decodeCheckpoint(JSON.stringify(file), 'it'), /it: .*numerics version 99\b/);
 });
 
 it('loading a file that is not a checkpoint fails instead of falling back to an older checkpoint', async () => {

@@ -85,10 +85,6 @@ test("the coordinator's Prometheus metrics reflect its job state", async () => {
     'trainer_shards{trainer="trainer-2"}': 2,
     'trainers_gone_total{trainer="b",how="left",reason="y"}': 3,
 
-    train_loss: 0.5,
-    validation_loss: 0.25,
-    validation_accuracy: 0.75,
-    test_accuracy: undefined,
     learning_rate: 0.01,
     'metric{set="validation",metric="accuracy"}': 0.75,
   });
@@ -171,9 +167,6 @@ test('Prometheus metrics include the current stage, the epoch, and separate metr
     outbox_depth: 3,
     'bad_samples{set="validation"}': 7,
     missing_samples: 0,
-    train_loss: 2,
-    train_accuracy: 0.5,
-    test_accuracy: 0.25,
   });
   for (const phase of ['Evaluating', 'Storing'] as const) {
     play.state = { ...play.state, phase };

@@ -47,7 +47,7 @@ for (const [samples, shards, head, block] of [
 
 test('the default hyperparameters for a large dataset do not depend on the number of trainers or GPUs', () => {
   const job = resolved(200_000, [lastBlocks]);
-  const other = resolved(200_000, [lastBlocks, 'trainers.gpus=1', `train.microBatch=${job.train.microBatch}`], {
+  const other = resolved(200_000, [lastBlocks, 'trainers.gpus=1'], {
     trainers: 64,
   });
   assert.deepEqual(decisiveFields(other), decisiveFields(job));

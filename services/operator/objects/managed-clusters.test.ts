@@ -81,11 +81,6 @@ describe("a trainer's disk request, limit and cache budget", () => {
     ["replace Autopilot's default", { admit: autopilot, estimate: { total: 3, cache: 1 } }, ['3072Mi', '3072Mi', 1]],
     ["stay within Autopilot's maximum", { admit: autopilot }, ['10240Mi', '10240Mi', 8]],
     [
-      "stay within Autopilot's maximum for a job of release 0.3.0",
-      { admit: autopilot, estimate: { total: 12 } },
-      ['10240Mi', '10240Mi', 5],
-    ],
-    [
       "exceed Autopilot's maximum if the trainer needs more even without a cache",
       { admit: autopilot, estimate: { total: 20, cache: 9 } },
       ['11264Mi', '11264Mi', 0],

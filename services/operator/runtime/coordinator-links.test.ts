@@ -35,7 +35,7 @@ async function aLink(context: TestContext) {
   return { job, key, coordinator, links, after, heard: (status: JobStatus) => after(() => coordinator.report(status)) };
 }
 
-it("a coordinator's status is parsed, with defaults for fields that older releases omit", async (context) => {
+it("a coordinator's status is parsed, with defaults for the fields that it omits", async (context) => {
   const { heard } = await aLink(context);
   const progress = { phase: 'features', stageName: 'head', epochInStage: 1, step: 9, ratio: 0.5, remainingSeconds: 7 };
   const words = {
@@ -61,7 +61,7 @@ it("a coordinator's status is parsed, with defaults for fields that older releas
       progress: { ...progress, metrics, phaseRatio: 0.25 },
     },
   });
-  const { reported } = await heard({ state: 'Training', trainersWanted: 2, progress });
+  const { reported } = await heard({ state: 'Training', trainersAsked: 2, progress });
   assert.deepEqual([reported?.trainersAsked, reported?.trainersMax, reported?.progress?.phaseRatio], [2, Infinity, 0]);
 });
 

@@ -39,7 +39,13 @@ it("the operator creates a new job's Secret first, then its Deployments, then it
   api.put(aPod(job, 'broker'));
   api.put(aPod(job, 'coordinator', { spec: { volumes: [{ persistentVolumeClaim: { claimName: 'thaw' } }] } }));
   await api.until(hasWorkspace);
-  const trainerNeeds = { processors: 3, memoryBytes: 5 * 2 ** 20, scratchBytes: 2 ** 20, featureBytes: 0 };
+  const trainerNeeds = {
+    processors: 3,
+    memoryBytes: 5 * 2 ** 20,
+    scratchBytes: 2 ** 20,
+    cacheBytes: 0,
+    featureBytes: 0,
+  };
   coordinator.report({ state: 'Gathering', trainersWanted: 2, trainerNeeds });
   await api.until(() => current()?.status?.state === 'Gathering');
   const { replicas, template } = deployment('trainer')?.spec ?? {};

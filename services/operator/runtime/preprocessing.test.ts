@@ -12,7 +12,7 @@ import { aCluster, settings } from '../testing/small-cluster.ts';
 import { whileCopying } from '../testing/some-facts.ts';
 import { makeObjects } from './job-objects.ts';
 
-const trainerNeeds = { processors: 3, memoryBytes: 5 * 2 ** 20, scratchBytes: 2 ** 20, featureBytes: 0 };
+const trainerNeeds = { processors: 3, memoryBytes: 5 * 2 ** 20, scratchBytes: 2 ** 20, cacheBytes: 0, featureBytes: 0 };
 const done = whileCopying({ podsWanted: 0, holdsTrainers: false });
 
 async function aCopyingJob(context: TestContext) {

@@ -52,8 +52,8 @@ export async function scriptedCoordinator(context: TestContext, job: FineTuneJob
     asked: [],
     refusal: null,
     report(status) {
-      current = status;
-      for (const watcher of watchers) watcher.write({ status });
+      current = { trainersAsked: status.trainersWanted ?? 0, ...status };
+      for (const watcher of watchers) watcher.write({ status: current });
     },
     hangUp() {
       for (const watcher of watchers) watcher.end();

@@ -134,10 +134,15 @@ describe('feature extraction', () => {
 it('a pass that makes copies is shown as such, and its time is not part of the first epoch', () => {
   const play = report(gathered(1), 0, [0, 1], { work: { makesCopies: true, chunks: 8 } });
   const { progress } = statusOf(play);
-  assert.deepEqual([progress?.outlook?.operation, progress?.phaseDone], ['Preprocessing', (progress?.phaseTotal ?? 0) / 4]);
+  assert.deepEqual(
+    [progress?.outlook?.operation, progress?.phaseDone],
+    ['Preprocessing', (progress?.phaseTotal ?? 0) / 4],
+  );
   play.now += 1_800_000;
   report(play, 0, allChunks).reportAll();
-  assertMatches(logged(play, 'featuresExtracted'), [{ madeCopies: true }]);
-  const [passSeconds, epochSeconds] = [logged(play, 'featuresExtracted'), logged(play, 'epochTrained')].map(([event]) => event?.seconds ?? Number.NaN);
+  assert.equal(logged(play, 'featuresExtracted')[0]?.madeCopies, true);
+  const [passSeconds, epochSeconds] = [logged(play, 'featuresExtracted'), logged(play, 'epochTrained')].map(
+    ([event]) => event?.seconds ?? Number.NaN,
+  );
   assert.ok(Number(passSeconds) >= 1800 && Number(epochSeconds) < 60, `${passSeconds} and ${epochSeconds}`);
 });

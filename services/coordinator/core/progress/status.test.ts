@@ -209,8 +209,19 @@ it('the status shows the most recently measured accuracy drop on the previous ta
 });
 
 it('a validation counts its samples, and shows no training speed', () => {
-  const { state } = new JobDriver(aPlan()).gather(1).reportAll();
-  const beat = { step: 4, metrics: {}, phase: 'evaluate', done: 3, total: 10, samplesPerSecond: 50, revision: state.directive?.revision };
+  const { state } = new JobDriver(aPlan()).gather(2).reportAll();
+  const beat = {
+    step: 4,
+    metrics: {},
+    phase: 'evaluate',
+    done: 3,
+    total: 10,
+    samplesPerSecond: 50,
+    usage: { revision: state.directive?.revision },
+  };
   const { outlook, phaseDone, phaseTotal, samplesPerSecond } = received(state, [beat as unknown as Heartbeat__Output]);
-  assert.deepEqual([outlook?.operation, phaseDone, phaseTotal, samplesPerSecond], ['Validating', 3, state.plan.samples.validation, 0]);
+  assert.deepEqual(
+    [outlook?.operation, phaseDone, phaseTotal, samplesPerSecond],
+    ['Validating', 3, state.plan.samples.validation, 0],
+  );
 });

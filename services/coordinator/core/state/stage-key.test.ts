@@ -12,23 +12,24 @@ const { state } = training(1, {
   artifacts: { ...aPlan().artifacts, previousGraph: 'old graph' },
 });
 
-test("a stage's cache key is a hash of the job, data, model, engine and numerics version", () => {
+test("a stage's cache key is a hash of the job, data, model, engine and release", () => {
   const { facts: job, dataDigest: data, artifacts } = state.plan;
   const { engineClass, probeDigest: probe } = aReady();
   const { graph, previousGraph, weights } = artifacts;
-  const decisive = { input, numericsVersion, engineClass, probe, job, data, graph, oldGraph: previousGraph, weights };
+  const decisive = {
+    release: state.plan.release,
+    input,
+    numericsVersion,
+    engineClass,
+    probe,
+    job,
+    data,
+    graph,
+    oldGraph: previousGraph,
+    weights,
+  };
   assert.equal(stageKey(state, 1, input), digestOfJson({ ...decisive, kind: 'thaw-stage', stage: 'of the stage' }));
   assert.equal(epochsKey(state, 1, input), digestOfJson({ ...decisive, kind: 'thaw-epochs', stage: 'of its epochs' }));
-});
-
-test('a stage that an older release trained on a GPU is not reused, because its cache key differs', () => {
-  const engine = state.engine ?? assert.fail();
-  const [engineClass, probe] = [{ ...engine.engineClass, device: 'GPU' }, engine.probeDigest];
-  const { facts: job, dataDigest: data, artifacts } = state.plan;
-  const { graph, previousGraph, weights } = artifacts;
-  const decisive = { input, numericsVersion, engineClass, probe, job, data, graph, oldGraph: previousGraph, weights };
-  const onGpu = { ...state, engine: { ...engine, engineClass } };
-  assert.notEqual(stageKey(onGpu, 1, input), digestOfJson({ ...decisive, kind: 'thaw-stage', stage: 'of the stage' }));
 });
 
 test('a cached stage cannot be extended with more epochs if its training depends on the total epoch count', () => {

@@ -16,6 +16,8 @@ test('reading a version 8 job state converts its engine description to the curre
   const { version, plan, engine } = decodeState(new TextEncoder().encode(JSON.stringify(stored)));
   assert.deepEqual([version, plan.classes], [jobStateVersion, 2]);
   assert.deepEqual(engine, {
+    release: '',
+    runtimeDigest: '',
     engineClass: {
       ...engineClass,
       version: 'tensorflow 2.21.0, tfjs 4.22.0, node 20.20.2, sharp 0.35.5, libvips 8.18.7',
