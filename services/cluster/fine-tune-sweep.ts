@@ -5,9 +5,6 @@ import type { Trial } from '@thaw/sweep/compare-trials.ts';
 import type { SweepSpec } from '@thaw/sweep/schema.ts';
 import type { FineTuneJob, FineTuneJobStatus, LifecycleStatus } from './fine-tune-job.ts';
 
-/** The defaults version of 0.4.0, the last release that did not record one in a sweep's status and trials. */
-export const unrecordedDefaults = 4;
-
 export interface FineTuneSweep extends Pick<FineTuneJob, 'apiVersion' | 'kind' | 'metadata'> {
   /** The sweep as the user wrote it, not yet validated. */
   readonly spec: Partial<SweepSpec>;
@@ -17,8 +14,6 @@ export interface FineTuneSweep extends Pick<FineTuneJob, 'apiVersion' | 'kind' |
 export interface FineTuneSweepStatus extends LifecycleStatus {
   /** Digest of the fields that are immutable while the sweep runs. */
   readonly begunWith?: string;
-  /** The defaults version that the sweep started with. Every trial gets it, unless its job sets `defaults`. */
-  readonly defaults?: number;
   /** Trials that have been compared or failed, and all that are planned: `5/12`. */
   readonly tried?: string;
   /** Number of running trials. */

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { latestDefaults } from '@thaw/job/defaults-version.ts';
-import { isSweep, namedJob, overridesWithDefaults, parseSweep, sweepIdentity, trialName } from './parse-sweep.ts';
+import { isSweep, namedJob, parseSweep, sweepIdentity, trialName } from './parse-sweep.ts';
 import { sweepSchema } from './schema.ts';
 
 test("a sweep over pretrained models keeps the job's model.input settings in each trial", () => {
@@ -126,17 +125,4 @@ test('numeric sweep fields accept values at their bounds, and reject values beyo
       taken,
     );
   }
-});
-
-test('a sweep resumed after an upgrade keeps the defaults that it started with', () => {
-  const resumed = (jobText: string, set: readonly string[], started: number) => {
-    const text = `kind: FineTuneSweep\nspec:\n  job: ${jobText}\n  parameters:\n    train.seed: {values: [1, 2]}\n`;
-    const given = { text, fileName: 'sweep.yaml', named: null, set };
-    return overridesWithDefaults(given, started);
-  };
-  assert.deepEqual(resumed(job, ['train.l2=0.5'], 2), ['train.l2=0.5', 'defaults=2']);
-  assert.deepEqual(resumed(job, ['defaults=2'], 2), ['defaults=2']);
-  assert.deepEqual(resumed(job, ['defaults=1'], 2), ['defaults=1']);
-  assert.deepEqual(resumed(job.replace('{', '{defaults: 1, '), [], 2), []);
-  assert.deepEqual(resumed(job, [], latestDefaults), []);
 });

@@ -3,7 +3,6 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { FieldPath, Problem } from '@thaw/common/schema/problem.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
-import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import { checkJob, isWithin, printPath } from '@thaw/job/parse.ts';
 import { problemsOf } from '@thaw/job/problems.ts';
 import type { JobFile } from '@thaw/job/schema/job.ts';
@@ -69,12 +68,6 @@ export function sweepIdentity(text: string, fileName: string): Pick<SweepFile['m
   const { data, error } = sweepSchema.shape.metadata.safeParse(metadata);
   if (data) return data;
   throw new ThawError('JobInvalid', `${file.locate(['metadata'], false)}: metadata: ${error.issues[0]?.message}`);
-}
-
-/** Returns the sweep's overrides, extended to pin an earlier version of the defaults unless the job sets its own. */
-export function overridesWithDefaults(given: GivenSweep, defaults: number): readonly string[] {
-  if (defaults >= latestDefaults || 'defaults' in fieldsIn(parseSweep(given).sweep.spec.job)) return given.set;
-  return [...given.set, `defaults=${defaults}`];
 }
 
 /** Parses a sweep. Throws JobInvalid with every problem and its location. */

@@ -69,7 +69,6 @@ const status: FieldsOf<FineTuneSweepStatus> = {
   activeSeconds: count('Seconds that the sweep ran before it was last suspended.'),
   activeSince: time('Time when the sweep last started or resumed'),
   begunWith: text('Digest of the fields that are immutable while the sweep runs.'),
-  defaults: count('Version of the default settings for all trials, unless the job sets its own.'),
   tried: text('Evaluated or failed trials out of the planned trials, such as 5/12.'),
   training: count('Number of running trials.'),
   best: object('The best trial so far.', best),

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
@@ -64,6 +65,17 @@ test("a sweep's comparison page links to the best trial's job file once a best t
   assert.match(lead, /^2 trials in 1:30, .*accuracy.*higher/);
   const open = await sweepComparison(out, { ...record, winner: null, shape: { ...record.shape, metric: 'loss' } }, out);
   assert.deepEqual([open.lead.endsWith('(lower is better).'), open.bestJob, open.metric], [true, null, 'loss']);
+});
+
+test("a sweep's comparison names the trials that ran under another release", async (context) => {
+  const { out, record } = await storeSweep(await temporaryFolder(context), { trials });
+  const leadWith = async (...releases: string[]) => {
+    for (const [index, release] of releases.entries())
+      await writeJsonAtomic(resultFiles(sweepFiles(out).trial(index + 1)).givenJob, { version: 2, release }, 'a test');
+    return (await sweepComparison(out, record, out)).lead;
+  };
+  assert.doesNotMatch(await leadWith('1.0.0', '1.0.0'), /release/);
+  assert.match(await leadWith('1.0.0', '2.0.0'), /Trial 1 ran under another release/);
 });
 
 test('sweeps and single runs are listed together, newest first', async (context) => {

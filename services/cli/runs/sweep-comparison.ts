@@ -2,6 +2,7 @@
 
 import path from 'node:path';
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
+import { readSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { metricTitle } from '@thaw/results/metric-text.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
@@ -20,10 +21,23 @@ export async function sweepComparison(out: string, record: SweepRecord, page: st
   const lead = `${plural(trials.length, 'trial')} in ${secondsText(seconds)}, ranked by ${metricTitle(shape.metric)} on the validation set (${better}).`;
   return {
     title: sweep.metadata.name,
-    lead,
+    lead: lead + (await releaseNote(out, record)),
     metric: shape.metric,
     ...(metrics.length > 0 && { tested: { metrics, together } }),
     runs: await comparedTrials({ out, page, record }),
     bestJob: winner === null ? null : path.relative(page, sweepFiles(out).bestJob),
   };
+}
+
+/** Names the trials that last ran under another release than the newest trial. Empty if there are none. */
+async function releaseNote(out: string, { trials }: SweepRecord): Promise<string> {
+  const started: { readonly number: number; readonly release: string }[] = [];
+  for (const { number } of trials) {
+    const saved = await readSavedJob(sweepFiles(out).trial(number)).catch(() => null);
+    if (saved) started.push({ number, release: saved.release });
+  }
+  const others = started.filter(({ release }) => release !== started.at(-1)?.release).map(({ number }) => number);
+  if (others.length === 0) return '';
+  const names = `${others.length === 1 ? 'Trial' : 'Trials'} ${others.join(', ')}`;
+  return ` ${names} ran under another release of Thaw, whose defaults may differ.`;
 }

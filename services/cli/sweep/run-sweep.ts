@@ -15,7 +15,6 @@ import {
   requireJobMarker,
   writeJobMarker,
 } from '@thaw/coordinator/output/output-folder.ts';
-import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { mapSources } from '@thaw/job/short-form.ts';
 import { metricsIn } from '@thaw/results/metric-text.ts';
@@ -23,7 +22,7 @@ import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { definedTest } from '@thaw/results/undefined-metrics.ts';
 import { advance, afterRun, type SweepPlan, sweepPlan, wantedRuns, withTrial } from '@thaw/sweep/advance.ts';
 import type { Trial } from '@thaw/sweep/compare-trials.ts';
-import { jobsOfValues, overridesWithDefaults, parseSweep } from '@thaw/sweep/parse-sweep.ts';
+import { jobsOfValues, parseSweep } from '@thaw/sweep/parse-sweep.ts';
 import { trialJobWithSharedFeatures } from '@thaw/sweep/shared-features.ts';
 import { typedPath } from '@thaw/terminal/command/paths.ts';
 import { watchSignals } from '@thaw/terminal/command/signals.ts';
@@ -75,7 +74,6 @@ async function startSweep(world: World, given: ReadSweep, { out, overwrite }: Sw
   const record = {
     version: 1 as const,
     ...given,
-    defaults: latestDefaults,
     shape,
     trials: [],
     seconds: 0,
@@ -109,9 +107,7 @@ async function resumeSweep(out: string): Promise<SweepRecord> {
     const sources = jobsOfValues(parsed).flatMap(uncheckedFileSources);
     const locations = sources.map(({ location }) => location);
     const baseDir = folderWith(locations, { baseDir: record.baseDir, out });
-    // Trials that have not started yet must be comparable with the others.
-    const set = overridesWithDefaults(record, record.defaults ?? 1);
-    return { ...record, set, baseDir, trials: retryFailedTrials(record, sweep.spec.failuresMax) };
+    return { ...record, baseDir, trials: retryFailedTrials(record, sweep.spec.failuresMax) };
   }
   throw new ThawError('OutputConflict', `${out} contains no sweep to resume; start over with --overwrite`);
 }

@@ -18,8 +18,6 @@ export interface SweepRecord extends GivenSweep {
   readonly version: typeof sweepRecordVersion;
   /** Base folder for the job's relative sources. */
   readonly baseDir: string;
-  /** Version of the defaults that the sweep started with; absent for version 1. */
-  readonly defaults?: number;
   /** With --fresh: the Unix time in milliseconds before which cached stages are not reused. */
   readonly stagesSince?: number;
   readonly shape: SweepShape;

@@ -1,7 +1,6 @@
 // A job's coordinator objects. It reads the sources and writes the output, so only its pod mounts the whole workspace.
 
 import { type FineTuneJob, pauseOf } from '@thaw/cluster/fine-tune-job.ts';
-import { unrecordedDefaults } from '@thaw/cluster/fine-tune-sweep.ts';
 import {
   annotations,
   baseName,
@@ -16,7 +15,6 @@ import { claimOf } from '@thaw/cluster/result-location.ts';
 import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
 import { coresInQuantity } from '@thaw/common/text/byte-quantity.ts';
 import { apiVersion, jobKind } from '@thaw/job/schema/job.ts';
-import { sweepKind } from '@thaw/sweep/schema.ts';
 import { stringify } from 'yaml';
 import { certificateKeys, credentialKeys, credentialsName } from './credentials.ts';
 import { deployment } from './deployment.ts';
@@ -157,10 +155,7 @@ export function overridesTemplate(job: FineTuneJob, existing: Deployment | undef
 
 /** The job file as `thaw run` would read it. Later changes are sent to the coordinator instead. */
 function jobText({ metadata, spec }: FineTuneJob): string {
-  // A trial that 0.4.0 created may have been queued until after an upgrade.
-  const isTrial = metadata.ownerReferences?.some(({ kind }) => kind === sweepKind);
-  const pinned = isTrial ? { ...spec, defaults: spec.defaults ?? unrecordedDefaults } : spec;
-  return stringify({ apiVersion, kind: jobKind, metadata: { name: metadata.name }, spec: pinned });
+  return stringify({ apiVersion, kind: jobKind, metadata: { name: metadata.name }, spec });
 }
 
 /** Address of the coordinator's gRPC server, as host:port, for the operator and for trainers. */

@@ -253,16 +253,3 @@ test('the workspace PVC uses the access mode from the workspaceAccess setting', 
     { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '4Gi' } } },
   ]);
 });
-
-test('a trial that release 0.4.0 created but never started gets defaults 4, unlike other jobs', () => {
-  const defaultsOf = (kind: string, defaults?: number) => {
-    const job = aJob();
-    const metadata = { ...job.metadata, ownerReferences: [{ kind }] };
-    const [config] = coordinatorObjects({ ...job, metadata, spec: { ...job.spec, defaults } } as never, settings);
-    return /defaults: (\d+)/.exec(Object(config).data['job.yaml'])?.[1];
-  };
-  assert.deepEqual(
-    [defaultsOf('FineTuneSweep'), defaultsOf('FineTuneSweep', 3), defaultsOf('FineTuneJob')],
-    ['4', '3', undefined],
-  );
-});

@@ -6,7 +6,7 @@ import { type SweepPlan, sweepPlan } from '@thaw/sweep/advance.ts';
 import { type ParsedSweep, parseSweep } from '@thaw/sweep/parse-sweep.ts';
 import { stagesOfJob } from '@thaw/sweep/stages-of-job.ts';
 import { sweepShape } from '@thaw/sweep/sweep-shape.ts';
-import { type SweepFacts, sweepDefaults } from '../core/sweeps/sweep-facts.ts';
+import type { SweepFacts } from '../core/sweeps/sweep-facts.ts';
 
 export interface SweepReader {
   /** Returns the parsed sweep, or its validation error. */
@@ -40,10 +40,7 @@ async function planOf(sweep: FineTuneSweep): Promise<SweepPlan> {
     throw new ThawError('JobInvalid', `spec.job: found the path ${named}; ${remedy}`);
   }
   const { name } = metadata;
-  // Even the latest version is pinned, because a trial's job may not start until after an upgrade.
-  const isObject = typeof named === 'object' && named !== null && !Array.isArray(named);
-  const job = isObject ? { defaults: sweepDefaults(sweep), ...named } : named;
-  const text = JSON.stringify({ apiVersion, kind, metadata: { name }, spec: { ...spec, job } });
+  const text = JSON.stringify({ apiVersion, kind, metadata: { name }, spec });
   const parsed = readParsed({ text, fileName: name });
   const shape = await sweepShape(parsed, async (trial) => stagesOfJob(trial.job));
   if (parsed.sweep.spec.halving && !Number.isFinite(shape.epochs)) {

@@ -8,7 +8,6 @@ import type { FineTuneSweepStatus } from '@thaw/cluster/fine-tune-sweep.ts';
 import { annotations } from '@thaw/cluster/names.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
-import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import { parse } from 'yaml';
 import { repositoryRoot } from '../../setup/locations.mjs';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
@@ -110,28 +109,13 @@ function aCluster(context: TestContext, changes: object = {}, isOwn = true) {
 
 const started = { conditions: [], trials: [], begunWith: immutableSpecDigest(example) };
 
-for (const [name, changes, recorded, pinned] of [
-  ['a new sweep', {}, latestDefaults, latestDefaults],
-  ['a sweep that started with earlier defaults', { status: { ...started, defaults: 3 } }, 3, 3],
-  ['a sweep that release 0.4.0 started', { status: started }, 4, 4],
-  ['a sweep whose job sets its defaults', { spec: { job: { defaults: 2 } } }, latestDefaults, 2],
-] as const) {
-  it(`the trials of ${name} get defaults ${pinned}`, async (context) => {
-    const { api, sweep, status } = aCluster(context, changes);
-    await api.until(() => api.all('FineTuneJob').length > 0);
-    await settled();
-    assert.deepEqual([status()?.defaults, api.all<JobObject>('FineTuneJob')[0]?.spec.defaults], [recorded, pinned]);
-    api.change(sweep, { spec: { job: { train: { seed: 99 } } } });
-    await api.until(() => status()?.reason === 'Changed');
-    assert.equal(status()?.defaults, recorded);
-  });
-}
-
-it('a sweep does not change an existing trial job that has no defaults version', async (context) => {
-  const { api, loop } = aCluster(context, { status: started });
+it('a sweep whose status and trials record a version of the defaults continues without it', async (context) => {
+  const { api, loop } = aCluster(context, { status: { ...started, defaults: 3 } });
   await api.until(() => api.all('FineTuneJob').length > 0);
   await settled();
-  api.change(api.all('FineTuneJob')[0] as JobObject, { spec: { defaults: null } });
+  const trial = api.all<JobObject>('FineTuneJob')[0] as JobObject;
+  assert.equal(trial.spec.defaults, undefined);
+  api.change(trial, { spec: { defaults: 3 } });
   api.writes.length = 0;
   loop.resync();
   await settled();

@@ -283,7 +283,7 @@ describe('a running sweep', () => {
     assert.equal((await cluster.play()).state, 'Complete');
   });
 
-  it('continues after the operator is upgraded from release 0.2.0', async () => {
+  it('continues if its recorded digest has no prefix', async () => {
     const cluster = new Cluster(aSweep({ atOnce: 1 }));
     const started = { ...(await cluster.look()).status, begunWith: `sha256:${'0'.repeat(64)}` };
     cluster.sweep = aSweep({ atOnce: 1 }, { ...started, reason: 'Changed' });
@@ -409,7 +409,6 @@ describe('the jobs of a sweep', () => {
     assert.deepEqual(Object.keys(status).toSorted(), [
       'begunWith',
       'conditions',
-      'defaults',
       'observedGeneration',
       'reason',
       'state',

@@ -1,9 +1,8 @@
 // The observed state of one sweep: the FineTuneSweep object, its parsed plan and its trials' jobs.
 
 import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
-import { type FineTuneSweep, unrecordedDefaults } from '@thaw/cluster/fine-tune-sweep.ts';
+import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
-import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import type { SweepPlan } from '@thaw/sweep/advance.ts';
 import { trialName } from '@thaw/sweep/parse-sweep.ts';
 import type { Problem } from '../facts.ts';
@@ -24,7 +23,7 @@ const digestPrefix = 'spec:';
 
 /**
  * Digest of the fields that determine the trials and must not change during the sweep. It covers the job as written,
- * because its defaults differ between releases.
+ * because its defaults can change.
  */
 export function immutableSpecDigest({ spec }: FineTuneSweep): string {
   const { halving, failuresMax: _failures, suspend: _suspend, minutes: _minutes, atOnce: _atOnce, ...lasting } = spec;
@@ -36,13 +35,8 @@ export function isChanged(sweep: FineTuneSweep): boolean {
   const { begunWith, reason, observedGeneration } = sweep.status ?? {};
   if (begunWith === undefined) return false;
   if (begunWith.startsWith(digestPrefix)) return begunWith !== immutableSpecDigest(sweep);
-  // The digests of 0.2.0 include its defaults and cannot be recomputed. Its verdict holds until the next edit.
+  // A digest without the prefix cannot be recomputed, so the recorded verdict holds until the next edit.
   return reason === 'Changed' && observedGeneration === sweep.metadata.generation;
-}
-
-/** The defaults version that the sweep started with. It outlasts upgrades, so that the trials stay comparable. */
-export function sweepDefaults({ status }: FineTuneSweep): number {
-  return status?.defaults ?? (status?.begunWith === undefined ? latestDefaults : unrecordedDefaults);
 }
 
 /** The job of a trial; undefined if there is none, or where the name belongs to another job. */

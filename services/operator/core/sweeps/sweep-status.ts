@@ -8,7 +8,7 @@ import { trialName } from '@thaw/sweep/parse-sweep.ts';
 import { activeTime } from '../active-time.ts';
 import { type ConditionState, falseCondition, withTransitionTimes } from '../conditions.ts';
 import type { Outcome } from '../outcome.ts';
-import { immutableSpecDigest, isOfSweep, jobOfTrial, type SweepFacts, sweepDefaults } from './sweep-facts.ts';
+import { immutableSpecDigest, isOfSweep, jobOfTrial, type SweepFacts } from './sweep-facts.ts';
 import { recordOf, shortened } from './trial-record.ts';
 
 /** A sweep's progress and parsed plan. */
@@ -59,14 +59,13 @@ function jobsOf({ sweep, jobs }: SweepFacts): readonly FineTuneJob[] {
 
 type TrialRecords = Pick<
   FineTuneSweepStatus,
-  'begunWith' | 'defaults' | 'tried' | 'best' | 'tested' | 'trials' | 'winner' | 'result'
+  'begunWith' | 'tried' | 'best' | 'tested' | 'trials' | 'winner' | 'result'
 >;
 
 function previousRecords(before: FineTuneSweepStatus | undefined): TrialRecords {
-  const { begunWith, defaults, tried, best, tested, trials = [], winner, result } = before ?? {};
+  const { begunWith, tried, best, tested, trials = [], winner, result } = before ?? {};
   return {
     ...(begunWith !== undefined && { begunWith }),
-    ...(defaults !== undefined && { defaults }),
     ...(tried !== undefined && { tried }),
     ...(best && { best }),
     ...(tested !== undefined && { tested }),
@@ -81,7 +80,6 @@ function recordsOf(facts: SweepFacts, { plan, trials, winner }: PlannedState): T
   const result = winner === null ? undefined : jobOfTrial(facts, winner)?.status?.result;
   return {
     begunWith: immutableSpecDigest(facts.sweep),
-    defaults: sweepDefaults(facts.sweep),
     tried,
     ...(best && { best: { ...best, settings: shortened(best.settings) } }),
     ...(tested !== undefined && { tested }),
