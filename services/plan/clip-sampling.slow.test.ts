@@ -112,11 +112,12 @@ test('measuring durations skips one refused video, and fails if all are refused'
   await assert.rejects(refusing(/mp4/), { code: 'SourceNotFound' });
 });
 
-test('a job pinned to version 3 of the defaults samples only the middle of each video, and gets a warning', async () => {
-  const spec = { defaults: 3 };
-  const centered = await prepare('file:whole.csv', { spec });
+test('center sampling reads only the middle of each video, and gets a warning', async () => {
+  const centered = await prepare('file:whole.csv', { input: { sampling: 'center' } });
   assert.deepEqual(samplingIn(centered), [undefined, undefined, 8]);
-  const [, segments] = /model\.input\.segments: (\d+)$/.exec(gapWarnings(centered).join()) ?? [];
-  const advised = await prepare('file:whole.csv', { spec, input: { segments: Number(segments) } });
+  const [, segments] = /segments: (\d+) and model\.input\.sampling: dense$/.exec(gapWarnings(centered).join()) ?? [];
+  const advised = await prepare('file:whole.csv', { input: { sampling: 'dense', segments: Number(segments) } });
   assert.deepEqual([samplingIn(advised), gapWarnings(advised)], [['dense', 3, 24], []]);
+  const segmented = prepare('file:whole.csv', { input: { sampling: 'center', segments: 2 } });
+  await assert.rejects(segmented, { code: 'JobInvalid', message: /input\.segments/ });
 });

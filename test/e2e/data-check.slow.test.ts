@@ -46,7 +46,6 @@ interface Case {
   readonly seed: number;
   readonly data?: object;
   readonly input?: object;
-  readonly defaults?: number;
   readonly isInBucket?: true;
 }
 
@@ -56,12 +55,12 @@ const cases: readonly Case[] = [
     seed: 1,
     data: { augment: [{ temporalCrop: {} }], views: 3, testViews: { clips: 2 } },
   },
-  { task: 'videoClassification', seed: 2, defaults: 3, isInBucket: true },
+  { task: 'videoClassification', seed: 2, input: { sampling: 'center' }, isInBucket: true },
   { task: 'videoTagging', seed: 3 },
   { task: 'actionDetection', seed: 4, isInBucket: true, input: { framesPerSecond: 4, windows: 4 } },
 ];
 
-for (const { task, seed, data, input, defaults, isInBucket } of cases) {
+for (const { task, seed, data, input, isInBucket } of cases) {
   it(`the data check reports the same bad samples that training skips (${task}, seed ${seed})`, async (context) => {
     const folder = await temporaryFolder(context);
     await writeTinyJob(folder);
@@ -77,7 +76,6 @@ for (const { task, seed, data, input, defaults, isInBucket } of cases) {
     if (!isInBucket) await writeFiles(path.join(folder, 'clips'), dataset);
     const job = {
       task,
-      defaults,
       model: { source: 'file:model', input: { preset: 'unit', frames: 4, ...input } },
       data: {
         source: isInBucket ? 's3://data/list.csv' : 'clips/list.csv',

@@ -60,7 +60,7 @@ it('thaw embed samples video frames uniformly by default, and densely on request
     [[], 'uniform', 6],
     [['model.input.segments=2'], 'uniform', 12],
     [['model.input.sampling=dense'], 'dense', 6],
-    [['defaults=3'], undefined, 6],
+    [['model.input.sampling=center'], undefined, 6],
   ] as const;
   for (const [set, ...expected] of cases) {
     const { preprocessing, graph, width, digest } = await open('clips', set);

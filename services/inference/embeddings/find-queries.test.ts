@@ -3,6 +3,7 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
 import { engineClass, scriptedModels } from '@thaw/cli/testing/scripted-processes.ts';
+import { writeClipModel } from '../../../test/support/fixtures/clip-models.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
@@ -79,6 +80,21 @@ it('thaw nearest refuses to embed a query with a different model than the stored
     message: /^--model: bert differs from out, .* a\.npy;/,
   });
   await assert.rejects(find(['word'], { model: 'bert', set: ['train.seed=2'] }), { code: 'JobInvalid' });
+});
+
+it('thaw nearest embeds queries with center sampling if the stored embeddings used it', async (context) => {
+  const { cwd, world, find } = await aSet(context, [{ id: 'a' }]);
+  await writeClipModel(path.join(cwd, 'clips'), 'X-CLIP');
+  await writeFiles(cwd, { 'query.mp4': 'a video' });
+  const options = { folder: cwd, set: ['model.input.sampling=center'], areClips: async () => true };
+  const { digest } = await openEmbedder(world, 'clips', options);
+  const computed = { kind: 'embedded', vector: Float32Array.of(-1), isKept: false } as const;
+  scriptedModels(context, {
+    openVectors: () => ({ engineClass }),
+    embed: ({ samples }) => ({ embedded: samples.map(() => computed) }),
+  });
+  for (const set of [['defaults=3'], []])
+    assert.deepEqual(await find(['query.mp4'], { model: 'clips', samples: 'clip', set, digest }), [['query.mp4', -1]]);
 });
 
 for (const [samples, name] of [

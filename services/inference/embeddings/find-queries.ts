@@ -7,6 +7,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
+import { embeddingSettings } from '@thaw/results/migration/embedding-settings.ts';
 import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import type { Modality } from '@thaw/tasks/modalities/modality.ts';
@@ -206,16 +207,16 @@ async function membersOf(set: NamedSet, keys: ReadonlySet<string>): Promise<Map<
 
 /** Opens the model that produced the set. Throws SourceNotFound if it is missing and ModelInvalid if it has changed. */
 async function modelOfSet(work: InferenceContext, set: NamedSet, given: string | undefined): Promise<Embedder> {
-  const { model, set: fields, commit, digest, samples } = set.about;
-  const modelOptions = { folder: set.folder, set: fields, areClips: async () => samples === 'clip' };
-  const recordedEmbedder = async (): Promise<Embedder> => {
+  const { model, commit, digest, samples } = set.about;
+  const open = async (fields: readonly string[]): Promise<Embedder> => {
+    const options = { folder: set.folder, set: fields, areClips: async () => samples === 'clip' };
+    if (given !== undefined) return openEmbedderAt(work, given, { ...options, folder: work.world.cwd });
     // Try the recorded commit first, because the branch may have moved. Some mirrors only support branches.
-    const atCommit = commit && (await openEmbedderAt(work, model, { ...modelOptions, commit }).catch(() => null));
-    return atCommit || openEmbedderAt(work, model, modelOptions);
+    const atCommit = commit && (await openEmbedderAt(work, model, { ...options, commit }).catch(() => null));
+    return atCommit || openEmbedderAt(work, model, options);
   };
-  const opening =
-    given === undefined ? recordedEmbedder() : openEmbedderAt(work, given, { ...modelOptions, folder: work.world.cwd });
-  const embedder = await opening.catch((cause: unknown) => {
+  const [likely, alternative] = embeddingSettings(set.about);
+  const embedder = await open(likely).catch((cause: unknown) => {
     if (given !== undefined || !(cause instanceof ThawError) || cause.code !== 'SourceNotFound') throw cause;
     const found = `cannot open its model from ${set.folder}: ${cause.message.replace(/; expected .*/, '')}`;
     throw new ThawError('SourceNotFound', `${set.name}: ${found}; pass the model's current location with --model`, {
@@ -223,6 +224,8 @@ async function modelOfSet(work: InferenceContext, set: NamedSet, given: string |
     });
   });
   if (embedder.digest === digest) return embedder;
+  const other = alternative && (await open(alternative).catch(() => null));
+  if (other?.digest === digest) return other;
   const found =
     given === undefined
       ? `${set.name}: ${model} has changed since these embeddings were computed`

@@ -101,7 +101,6 @@ function likelyTask(set: readonly string[]): SampleTask {
 /** Builds a job spec from the model and the `--set` fields, validated like any job. */
 function specOf(source: string, task: SampleTask, set: readonly string[]): JobSpec {
   for (const { path, text } of set.map(setField)) {
-    if (path.join('.') === 'spec.defaults') continue;
     if (['input', 'cut', 'weights'].some((field) => isWithin(path, ['spec', 'model', field]))) continue;
     const expected = 'expected one of model.input, model.cut or model.weights, such as model.input.size=128';
     throw new ThawError('JobInvalid', `${text}: this field does not affect embeddings; ${expected}`);

@@ -108,7 +108,11 @@ function clipShape(settings: ClipSettings): number[] {
   return [totalFrames(settings), settings.height, settings.width, 3];
 }
 
-function samplingProblems({ sampling, framesPerSecond }: ClipInput): Problem[] {
+function samplingProblems({ sampling, framesPerSecond, segments = 1 }: ClipInput): Problem[] {
+  if (sampling === 'center' && segments > 1) {
+    const message = `found ${segments}, but center sampling takes one clip; remove this field, or set sampling: dense`;
+    return [{ path: ['spec', 'model', 'input', 'segments'], message }];
+  }
   if (sampling !== 'uniform' || framesPerSecond === undefined) return [];
   const message = `found ${framesPerSecond}, but uniform sampling has no fixed rate; remove this field, or set sampling: dense`;
   return [{ path: ['spec', 'model', 'input', 'framesPerSecond'], message }];

@@ -58,7 +58,7 @@ const uniform = (segments: number) => samplingOf({ frames: 8, sampling: 'uniform
 test('a warning is given if frame sampling skips long stretches of a video', () => {
   for (const [clip, facts, expected] of [
     [center, { seconds: 4 }, null],
-    [center, { seconds: 10 }, /up to 4 s; .*segments: 3$/],
+    [center, { seconds: 10 }, /up to 4 s; .*segments: 3 .*sampling: dense$/],
     [center, { seconds: 10, views: 3 }, null],
     [center, { seconds: 10, takesSegments: false }, /up to 4 s; .*time ranges/],
     [dense(4), { seconds: 120 }, null],

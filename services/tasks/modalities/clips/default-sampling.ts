@@ -25,10 +25,10 @@ export function needsDurations(input: StatedSampling, { stated }: SamplingFacts)
   return input.segments === undefined && stated?.frames === undefined;
 }
 
-/** Returns `sampling` and `segments` for a job. A trained model keeps its own, so nothing is returned for it. */
+/** Returns `sampling` and `segments` for a job. It returns neither for center sampling, or for a trained model. */
 export function defaultSampling(input: StatedSampling, facts: SamplingFacts): StatedSampling {
   const { stated = {}, seconds = 0 } = facts;
-  if (stated.frames !== undefined) return {};
+  if (stated.frames !== undefined || input.sampling === 'center') return {};
   const isSegmented = input.segments === undefined ? seconds > shortSecondsMax : input.segments > 1;
   const usual = stated.sampling ?? (isSegmented ? 'dense' : 'uniform');
   const sampling = input.sampling ?? (input.framesPerSecond === undefined ? usual : 'dense');
@@ -64,8 +64,8 @@ export function coverageWarning(clip: ClipSampling, facts: CoverageFacts): strin
   if (isCovered(current)) return null;
   const segmentsMax = takesSegments ? (clipInputSchema.shape.segments.unwrap().maxValue ?? 0) : 0;
   const enough = Array.from({ length: segmentsMax }, (_, i) => i + 1).find((one) => one > current && isCovered(one));
-  // More segments can change the default from uniform to dense sampling, so the remedy names both fields.
-  const sampling = clip.sampling === 'uniform' ? ' and model.input.sampling: uniform' : '';
+  // More segments can change the default from uniform to dense sampling, and center sampling has no segments.
+  const sampling = clip.sampling === 'dense' ? '' : ` and model.input.sampling: ${clip.sampling ?? 'dense'}`;
   const remedy = enough
     ? `set model.input.segments: ${enough}${sampling}`
     : 'label shorter time ranges with the columns start and end';

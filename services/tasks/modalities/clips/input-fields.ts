@@ -25,7 +25,8 @@ export const clipInputSchema = z
       .optional()
       .describe(
         'Video only: `uniform` spreads the frames evenly over each segment. `dense` takes them from its middle at ' +
-          '`framesPerSecond`, or at a higher rate if the segment is too short. Default: `dense` if `framesPerSecond` ' +
+          '`framesPerSecond`, or at a higher rate if the segment is too short. `center` takes one clip at that rate ' +
+          'from the middle of the video, and loops a shorter video. Default: `dense` if `framesPerSecond` ' +
           'is set; otherwise chosen from the model and the durations of the training videos.',
       ),
     segments: z
@@ -43,7 +44,7 @@ export const clipInputSchema = z
       .max(240)
       .optional()
       .describe(
-        "Video only: frame rate (fps) of dense sampling and action detection, independent of the video's own. " +
+        "Video only: frame rate (fps) of dense and center sampling and of action detection, independent of the video's own. " +
           'Default: 4 for V-JEPA 2, otherwise 12.5.',
       ),
   })

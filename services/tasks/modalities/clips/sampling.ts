@@ -4,7 +4,7 @@ import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { Framing } from '../test-views.ts';
 
-export const samplingNames = ['uniform', 'dense'] as const;
+export const samplingNames = ['uniform', 'dense', 'center'] as const;
 
 /** `frames` counts the frames of one segment. A video is divided into `segments` parts of equal duration. */
 export type ClipSampling = { readonly frames: number } & (UniformSampling | DenseSampling | CenterSampling);
@@ -23,7 +23,7 @@ interface DenseSampling {
   readonly framesPerSecond: number;
 }
 
-/** One clip from the middle, looped if the video is too short. Action detection and defaults up to version 3 use it. */
+/** One clip from the middle, looped if the video is too short. Resolved settings have no `sampling` for it. */
 export interface CenterSampling {
   readonly sampling?: undefined;
   readonly segments?: undefined;

@@ -59,7 +59,7 @@ export function clipSettings(
 export function samplingOf(input: StatedSampling): ClipSampling {
   const { frames = clipDefaults.frames, framesPerSecond = clipDefaults.framesPerSecond, sampling, segments } = input;
   if (sampling === 'uniform') return { frames, sampling, segments: segments ?? 1 };
-  if (sampling === undefined && segments === undefined) return { frames, framesPerSecond };
+  if (sampling === 'center' || (sampling === undefined && segments === undefined)) return { frames, framesPerSecond };
   return { frames, framesPerSecond, sampling: 'dense', segments: segments ?? 1 };
 }
 
