@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import { repositoryRoot } from '../services/setup/locations.mjs';
@@ -195,17 +194,17 @@ test('ADR numbers are unique', () => {
   assert.deepEqual(misnumbered(records), []);
 });
 
-test('a change to the protocol, defaults or numerics version requires a new package version', async () => {
-  const released = { version: '1.9.0', protocolVersion: 5, latestDefaults: 2, numericsVersion: 1 };
+test('a change to the protocol or numerics version requires a new package version', async () => {
+  const released = { version: '1.9.0', protocolVersion: 5, numericsVersion: 1 };
   const found = (change: object): string => changesSinceRelease({ ...released, ...change }, released).join('\n');
   assert.equal(found({}), '');
-  for (const name of ['protocolVersion', 'latestDefaults', 'numericsVersion']) {
+  for (const name of ['protocolVersion', 'numericsVersion']) {
     assert.match(found({ [name]: 7 }), new RegExp(`^${name} is 7, .*npm version 1\\.10\\.0-dev `));
     assert.equal(found({ [name]: 7, version: '1.10.0-dev' }), '');
   }
   for (const version of ['1.10.0', '1.9.0-dev', '1.8.0-dev']) assert.match(found({ version }), /^package\.json has/);
   const { version } = JSON.parse(await read('package.json'));
-  assert.deepEqual(changesSinceRelease({ version, protocolVersion, latestDefaults, numericsVersion }, lastRelease), []);
+  assert.deepEqual(changesSinceRelease({ version, protocolVersion, numericsVersion }, lastRelease), []);
 });
 
 test('package-lock.json contains no registry URLs', async () => {

@@ -67,7 +67,6 @@ const cases: Readonly<Record<string, Case>> = {
     const gpu = { ...job.gpu, ...replayedDecoding, NULL_GPU_BUSY_LOG: busyLog };
     const fields = {
       ...options.fields,
-      defaults: 7,
       train: { schedule: { preset: 'lp-lora', epochs: 2, headSamples: 256 } },
     };
     // The guide's job holds out 4% of its clips for each of the other splits.
@@ -82,7 +81,7 @@ const cases: Readonly<Record<string, Case>> = {
     const clipBytes = 1024 + Math.max(...videos.map(({ length }) => length));
     const { setup: job, options } = unfrozenJob('default job', slowed({ ...setup, videos, clips, clipBytes }, 4));
     const cache = { memory: '0', disk: `${Math.floor((0.9 * clips * copyBytes) / 10 / 2 ** 20)}Mi` };
-    const given = { ...options, fields: { ...options.fields, defaults: 6 }, trainers: { cache, compile: true } };
+    const given = { ...options, trainers: { cache, compile: true } };
     const [plan] = await plannedTimes(job, given, ['--cores-per-trainer', '2']);
     const busyLog = path.join(await mkdtemp(path.join(setup.folder, 'gpu-')), 'busy.log');
     const logged = { ...job, gpu: { ...job.gpu, NULL_GPU_BUSY_LOG: busyLog } };

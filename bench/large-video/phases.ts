@@ -19,7 +19,6 @@ const cores = 2;
 const job = {
   replicas: 1,
   fields: {
-    defaults: 7,
     data: { source: 's3://data/clips', shards: 32 },
     train: { microBatch: 2, schedule: { preset: 'lp-lora', epochs: 2 } },
     preprocessing: { replicas: 1, resources: { requests: { cpu: cores } } },

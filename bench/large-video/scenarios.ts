@@ -52,14 +52,20 @@ export type Disturbance = (job: HostedJob, bucket: SimulatedBucket) => Promise<v
 
 export type Run = Awaited<ReturnType<typeof runJob>>;
 
+/** A job without a schedule is only the extraction pass and the head, at the model's full depth. */
 function jobOf({ model, gpu }: Setup, { replicas, fields, trainers }: RunOptions) {
+  const { train }: { readonly train?: { readonly schedule?: object } } = fields ?? {};
+  const cut = 'source' in model && String(model.source).includes('vjepa2') ? 'patch_grid' : undefined;
+  const headOnly = {
+    model: { cut, pooling: 'mean', ...model },
+    train: { ...train, schedule: { preset: 'linear-probe' } },
+  };
   return {
     task: 'videoClassification',
-    // With these defaults, the whole job is the extraction pass and the head.
-    defaults: 4,
     model,
     data: 's3://data/clips',
     ...fields,
+    ...(!train?.schedule && headOnly),
     trainers: { gpus: gpu ? 1 : 0, replicas, ...trainers },
   };
 }

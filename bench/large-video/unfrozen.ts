@@ -41,7 +41,6 @@ export function unfrozenJob(name: UnfrozenJob, setup: Setup): { setup: Setup; op
   // This GPU has no room for features.
   const gpu = isDefault ? {} : { NULL_GPU_MIB: '4800' };
   const fields = {
-    defaults: 5,
     data: { source: 's3://data/clips', shards: 32 },
     train: {
       microBatch: isDefault ? 2 : 4,
@@ -69,7 +68,6 @@ export function fourBlocks(setup: Setup, { localSteps = 64, epochs = 5 } = {}): 
     { name: 'block', trainable: ['head/**', 'last(1)'], epochs },
   ];
   const fields = {
-    defaults: 5,
     data: { source: 's3://data/clips', shards: 32 },
     train: { microBatch: 2, localSteps, schedule: { stages } },
   };

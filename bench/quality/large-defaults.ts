@@ -1,7 +1,6 @@
 // The cases of the local-steps benchmark that compare the defaults for large datasets with a baseline that has no local
 // steps. Each dataset is just above a threshold, where an epoch has the fewest steps.
 
-import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import type { Report } from '@thaw/results/report.ts';
 import type { Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { type DatasetSource, largerDatasets } from './datasets.ts';
@@ -10,7 +9,7 @@ export interface LargeCase extends DatasetSource {
   readonly title: string;
   /** The job file without its data and seed. */
   readonly job: { readonly task: string; readonly model: Fields; readonly train?: Fields };
-  /** Set if the baseline has the same batch size. Otherwise it has the 8 shards of `defaults: 3`. */
+  /** Set if the baseline has the same batch size. Otherwise it has 8 shards. */
   readonly hasSameBatch?: true;
 }
 
@@ -71,20 +70,20 @@ export const largeCases: Readonly<Record<string, LargeCase>> = {
   'emojis-video-blocks': likeVideos('last-blocks'),
 };
 
-/** `run` trains a job on the case's dataset. */
+/** `run` adds the case's dataset to a job's `data`, and trains it. */
 export async function compareDefaults(
   { job, title, hasSameBatch }: LargeCase,
   seeds: number,
   run: (job: Fields) => Promise<Report>,
 ): Promise<Omit<LargeDefaultsResult, 'dataset'>> {
-  const outcomes = async (defaults: number, fields: Fields = {}): Promise<Outcome[]> => {
+  const outcomes = async (fields: Fields = {}, data: Fields = {}): Promise<Outcome[]> => {
     const all: Outcome[] = [];
     for (let seed = 1; seed <= seeds; seed++) {
-      const { shards, stages, test } = await run({ ...job, defaults, train: { ...job.train, ...fields, seed } });
+      const { shards, stages, test } = await run({ ...job, data, train: { ...job.train, ...fields, seed } });
       all.push({ shards, epochs: stages.at(-1)?.epochs ?? 0, loss: test.loss, accuracy: test.accuracy });
     }
     return all;
   };
-  const base = await (hasSameBatch ? outcomes(latestDefaults, { localSteps: 1 }) : outcomes(3));
-  return { title, base, scaled: await outcomes(latestDefaults) };
+  const base = await (hasSameBatch ? outcomes({ localSteps: 1 }) : outcomes({}, { shards: 8 }));
+  return { title, base, scaled: await outcomes() };
 }

@@ -92,7 +92,9 @@ export async function benchLocalSteps(
     for (const [dataset, one] of namedCases<Case | LargeCase>({ ...cases, ...largeCases }, options.datasets)) {
       const source = path.join(await fetchDataset(one, python), one.data);
       if ('job' in one) {
-        const compared = await compareDefaults(one, passes, (job) => run({ ...job, data: { source } }, { cwd, env }));
+        const compared = await compareDefaults(one, passes, (job) =>
+          run({ ...job, data: { ...Object(job.data), source } }, { cwd, env }),
+        );
         print(JSON.stringify(compared));
         await saveResult('local-steps', { dataset, ...compared }, ['dataset']);
         continue;
@@ -125,7 +127,7 @@ export async function benchLocalSteps(
 function jobOf({ task, model }: Case, data: Fields, fields: Fields): Fields {
   // The best of several epochs would add the noise of a small validation set. A probe needs its early stopping.
   const output = { formats: ['safetensors'], weights: 'seed' in fields ? 'last' : 'best' };
-  return { task, defaults: 3, model, data, train: fields, output };
+  return { task, model, data, train: fields, output };
 }
 
 async function run(job: Fields, where: { readonly cwd: string; readonly env: NodeJS.ProcessEnv }): Promise<Report> {

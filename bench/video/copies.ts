@@ -1,4 +1,4 @@
-// The CPU time per clip of a GPU trainer's data path with compact copies, versus `defaults: 5` without them: in the
+// The CPU time per clip of a GPU trainer's data path with compact copies, versus the originals: in the
 // extraction pass, and in a LoRA epoch from the store to the batch that is uploaded. The videos are local files.
 
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
@@ -7,6 +7,7 @@ import { plainView } from '@thaw/common/data/epoch-order.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { packBlocks } from '@thaw/trainer/cache/block-positions.ts';
 import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
 import { copyRefs, type SampleRef } from '@thaw/trainer/cache/level.ts';
@@ -21,7 +22,7 @@ import { spreadOf } from '../harness/statistics.ts';
 import { cpuSeconds } from './cpu-seconds.ts';
 
 export interface CopiesResult extends Record<'passSeconds' | 'epochSeconds' | 'storedBytes', number> {
-  readonly defaults: number;
+  readonly readsCopies: boolean;
 }
 
 export async function readVideos(datasets: BenchmarkOptions['datasets']): Promise<Buffer[]> {
@@ -39,12 +40,12 @@ export function benchCopies({ datasets, passes = 5 }: BenchmarkOptions, print: P
         await writeFile(path.join(folder, 'clips', split, `class${i % 2}`, `${i}.mp4`), [video, split]);
       }
     }
-    const paths = [await openDataPath(folder, 5), await openDataPath(folder, 7)];
+    const paths = [await openDataPath(folder, false), await openDataPath(folder, true)];
     const runs: CopiesResult[] = [];
     for (let pass = 0; pass < passes; pass++) for (const measure of paths) runs.push(await measure(pass));
     return runs.slice(0, paths.length).map((first) => {
-      const median = (field: keyof CopiesResult): number =>
-        spreadOf(runs.filter(({ defaults }) => defaults === first.defaults).map((run) => run[field])).median;
+      const median = (field: 'passSeconds' | 'epochSeconds'): number =>
+        spreadOf(runs.filter(({ readsCopies }) => readsCopies === first.readsCopies).map((run) => run[field])).median;
       const result = { ...first, passSeconds: median('passSeconds'), epochSeconds: median('epochSeconds') };
       print(JSON.stringify(result));
       return result;
@@ -60,10 +61,9 @@ const unsupervised = {
 };
 
 /** Returns a function that measures one pass and one epoch, on an empty store. */
-async function openDataPath(folder: string, defaults: number): Promise<(epoch: number) => Promise<CopiesResult>> {
+async function openDataPath(folder: string, readsCopies: boolean): Promise<(epoch: number) => Promise<CopiesResult>> {
   const spec = {
     task: 'videoClassification',
-    defaults,
     model: { source: 'hf:facebook/vjepa2-vitl-fpc64-256', input: { size: 224 } },
     data: { source: 'file:clips', shards: 1 },
     train: { schedule: { preset: 'lp-lora' } },
@@ -75,18 +75,20 @@ async function openDataPath(folder: string, defaults: number): Promise<(epoch: n
     baseDir: folder,
     cacheDirectory: cacheDirectory(process.env),
   });
-  const context = { ...prepared, source: prepared.weights, shards: shardTrainSet(prepared.manifest, 1) };
+  const stages = prepared.job.stages.map(({ readsCopies: _, ...stage }): ResolvedStage => stage);
+  const job = readsCopies ? prepared.job : { ...prepared.job, stages };
+  const context = { ...prepared, job, source: prepared.weights, shards: shardTrainSet(prepared.manifest, 1) };
   const loader = await openJobLoader(context, { onBad: console.error });
   const blockSize = blockSizeOf(prepared.graph);
   const refsOf = (view: number) =>
     Array.from({ length: prepared.plan.samples.train }, (_, index): SampleRef => ({ set: 'train', index, view }));
   const batch = new Uint8Array(loader.reader.rowBytes);
   return async (epoch) => {
-    const [counts, cache] = [noFeatureCounts(), path.join(folder, `cache-${defaults}-${epoch}`)];
+    const [counts, cache] = [noFeatureCounts(), path.join(folder, `cache-${readsCopies}-${epoch}`)];
     const store = openFeatureStore({ context, memoryBytes: 0, cacheDirectory: cache, counts, log: console });
     const timed = async (stage: number, refs: readonly SampleRef[]): Promise<number> => {
       const options = { ...loader, ...unsupervised, store, counts, blockSize, hasPrefix: stage === 0 };
-      const { level, views } = stageInput(options, prepared.job.stages.slice(stage));
+      const { level, views } = stageInput(options, job.stages.slice(stage));
       const { loadRows, releaseRow } = views;
       if (level.isCopy) await store.reserve([{ level, refs: copyRefs(refs) }], [], 'sharing');
       const load = async (block: readonly SampleRef[]): Promise<void> => {
@@ -102,6 +104,6 @@ async function openDataPath(folder: string, defaults: number): Promise<(epoch: n
     };
     const [passSeconds, epochSeconds] = [await timed(0, refsOf(plainView)), await timed(1, refsOf(epoch))];
     const storedBytes = (store.tiers[0]?.bytesWritten ?? 0) / prepared.plan.samples.train;
-    return { defaults, passSeconds, epochSeconds, storedBytes };
+    return { readsCopies, passSeconds, epochSeconds, storedBytes };
   };
 }

@@ -44,13 +44,12 @@ export async function docTables(root: string): Promise<[string, string][]> {
 }
 
 function ruleTable(): string {
-  const rows = allRules.map(({ name, since = 1, until, when, sets, why, yieldsTo = [] }) => {
-    const fields = yieldsTo.map((one) => `\`${one.field}\`${one.until ? ` (up to version ${one.until})` : ''}`);
+  const rows = allRules.map(({ name, when, sets, why, yieldsTo = [] }) => {
+    const fields = yieldsTo.map((field) => `\`${field}\``);
     const condition = fields.length > 0 ? `${when}; not with ${fields.join(', ')}` : when;
-    const versions = until === since ? `only ${since}` : `${since}${until ? ` to ${until}` : ''}`;
-    return [`\`${name}\``, versions, condition, sets, why];
+    return [`\`${name}\``, condition, sets, why];
   });
-  return tableOf(['rule', 'since', 'when', 'sets', 'why'], rows);
+  return tableOf(['rule', 'when', 'sets', 'why'], rows);
 }
 
 /** Throws for a marker without a table, a missing value, and a table without a marker on the benchmark page. */

@@ -30,7 +30,6 @@ test('a job that repeats on a schedule uses a stable, hash-based train/validatio
 for (const [field, limit] of [
   ['data.split.group=speaker', 10_000],
   ['task=videoTagging', 10_000],
-  ['defaults=6', undefined],
   ['task=imageClassification', undefined],
   ['data.split={train: 0.8, validation: 0.1, test: 0.1}', undefined],
   ['data.split.fold=1/5', undefined],

@@ -1,21 +1,24 @@
 // Extracts the job settings that are needed to list a dataset.
 
 import { badSampleLimitOf } from '@thaw/common/data/bad-sample-limit.ts';
+import { actualSize } from '@thaw/common/data/size-factor.ts';
 import { resolveSplit } from '@thaw/job/resolve.ts';
-import { optionsOf } from '@thaw/job/rules/option-rules.ts';
+import { hasClips } from '@thaw/job/rules/input-rules.ts';
+import type { RuleText } from '@thaw/job/rules/rule.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { DataSpec } from './list-samples.ts';
 
-export function dataSpecOf({
-  task,
-  data,
-  repeat,
-  defaults,
-}: Pick<JobSpec, 'task' | 'data' | 'repeat' | 'defaults'>): DataSpec {
+export const boundedSplits: RuleText = {
+  name: 'bounded-splits',
+  when: 'Thaw splits a video dataset without given fractions, folds or `repeat`',
+  sets: 'at most 10,000 validation and 10,000 test clips',
+  why: 'They measure an accuracy to half a point, and the rest can train.',
+};
+
+export function dataSpecOf({ task, data, repeat }: Pick<JobSpec, 'task' | 'data' | 'repeat'>): DataSpec {
   const { source, columns, encoding, ignore, split } = data;
   const { maxBadSamples, badSampleFloor } = badSampleLimitOf(data);
-  const options = optionsOf({ task, defaults });
   // A recurring job's split must not depend on the size of its dataset.
   const isAutomatic =
     !repeat && [split.train, split.validation, split.test, split.fold].every((one) => one === undefined);
@@ -26,12 +29,8 @@ export function dataSpecOf({
     ignore,
     format: formatOf(data),
     split: resolveSplit(split, repeat),
-    ...(!options.groupsDuplicates && { splitsDuplicates: true }),
-    ...(!options.groupsBucketDuplicates && { splitsBucketDuplicates: true }),
-    ...(!options.keepsClassShares && { poolsClasses: true }),
-    ...(isAutomatic && options.heldOutMax && { heldOutMax: options.heldOutMax }),
-    ...(!options.readsAnimations && { skipsAnimations: true }),
-    ...(options.hasSearchFolds && { hasHeadSearch: true }),
+    ...(isAutomatic && hasClips({ task }) && { heldOutMax: actualSize(10_000) }),
+    ...(task === 'videoClassification' && { hasHeadSearch: true }),
     labels: objectiveOf(task).labels,
     of: modalityOf(task),
     missingMax: maxBadSamples,

@@ -100,8 +100,7 @@ export function withLikelyCauses(thrown: unknown, { listed, warnings }: FoundSam
 export async function findSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
   const isRead = (extension: string): boolean => !isReadBy(2, options.dataRules) || !addedInRules3.has(extension);
   const extensions = new Set([...spec.of.extensions].filter(isRead));
-  const animationExtensions = spec.skipsAnimations ? undefined : spec.of.animationExtensions;
-  const known = { ...spec, of: { ...spec.of, extensions, animationExtensions } };
+  const known = { ...spec, of: { ...spec.of, extensions } };
   const ledger = new InputLedger({ ignore: spec.ignore, skipsRows: spec.missingMax !== undefined });
   const find = isInBucket(spec.source) ? findBucketSamples : isOnWeb(spec.source) ? findWebSamples : findLocalSamples;
   const found = await find(known, { ...options, ledger });
@@ -145,7 +144,7 @@ export async function indexFound(
   // The first split validates the listing before any file is hashed.
   const provisional = divide();
   const files = await filesOf();
-  const duplicates = isReadBy(4, dataRules) ? undefined : duplicatesIn(listed, files, spec);
+  const duplicates = isReadBy(4, dataRules) ? undefined : duplicatesIn(listed, files);
   const { assigned, classWarnings, classes, labelsRead } = duplicates?.size ? divide(duplicates) : provisional;
   const { sets, dividedBy } = assigned;
   const copyWarnings = spec.of.canBeInline && !('stamps' in files) ? textCopyWarnings(listed, sets, files) : [];
@@ -263,12 +262,8 @@ async function findWebSamples(spec: DataSpec, options: ListOptions): Promise<Omi
 }
 
 /** Returns the samples with equal bytes and time ranges; undefined if the split does not depend on them. */
-export function duplicatesIn(
-  listed: SampleList,
-  files: FileDigestColumn | StampedFiles,
-  { splitsDuplicates, splitsBucketDuplicates }: DataSpec,
-): Duplicates | undefined {
-  if (splitsDuplicates || ('stamps' in files && (splitsBucketDuplicates || !files.copies))) return undefined;
+export function duplicatesIn(listed: SampleList, files: FileDigestColumn | StampedFiles): Duplicates | undefined {
+  if ('stamps' in files && !files.copies) return undefined;
   return new Map(
     Array.from(copiesAmong(files), ([index, content]) => {
       const { id, timeRange } = listed.at(index) as ListedSample;

@@ -21,16 +21,8 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   /** Format of the source; detected if absent. */
   readonly format?: DataFormat | undefined;
   readonly split: ResolvedSplit;
-  /** Set if exact duplicates are split independently, as with `spec.defaults: 1`. */
-  readonly splitsDuplicates?: true;
-  /** Set if those in a bucket are, as with `spec.defaults: 4` and earlier. */
-  readonly splitsBucketDuplicates?: true;
-  /** See `Fractions`. */
-  readonly poolsClasses?: true | undefined;
   /** See `Fractions`. */
   readonly heldOutMax?: number | undefined;
-  /** Set if animated images are not found as clips, as with `spec.defaults: 4` and earlier. */
-  readonly skipsAnimations?: true;
   /** Set if the job may search for its head, which needs folds that keep groups intact. */
   readonly hasHeadSearch?: true;
   /** Maximum fraction of listed samples with a missing file or value. Default: 0. */

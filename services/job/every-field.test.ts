@@ -17,7 +17,7 @@ import { jobSettingsDigest, stageSettingsDigest } from './settings-digests.ts';
 /**
  * `result`: affects the trained model, so it is in the digest. `place`: location or scale only, so it is not.
  * `refused`: unsupported, or has only one valid value. `kubernetes`: used only to start processes.
- * `plan`: applied after the stages are planned, which services/plan tests.
+ * `plan`: read only after the stages are planned, which services/plan tests.
  */
 type Effect = 'result' | 'place' | 'refused' | 'kubernetes' | 'plan';
 
@@ -115,7 +115,7 @@ const flips: Readonly<Record<string, Flip>> = {
   'metadata.namespace': flip('kubernetes', 'team'),
   'metadata.labels': flip('kubernetes', { a: 'b' }),
   'metadata.annotations': flip('kubernetes', { a: 'b' }),
-  'spec.defaults': flip('result', 1, preset),
+  'spec.defaults': flip('plan', 1, preset),
   'spec.task': flip('refused', 'other'),
   'spec.model.source': flip('place', 'file:elsewhere'),
   'spec.model.weights.source': flip('place', 'file:elsewhere.h5', builtin({ source: 'file:vgg16.h5' })),

@@ -12,7 +12,6 @@ import type { ResolvedModel } from './resolved-job.ts';
 import { headRules } from './rules/head-rules.ts';
 import { hasClips } from './rules/input-rules.ts';
 import { allowsLinearProbe } from './rules/linear-probe.ts';
-import { optionsOf } from './rules/option-rules.ts';
 import { applyRules } from './rules/rule.ts';
 import type { ScheduleFacts } from './rules/stage-draft.ts';
 import type { JobSpec } from './schema/job.ts';
@@ -20,8 +19,7 @@ import type { JobSpec } from './schema/job.ts';
 export function resolveModel(parsed: ParsedJob, facts: JobFacts & ScheduleFacts): ResolvedModel {
   const { model, train, task } = parsed.job.spec;
   const objective = objectiveOf(task);
-  const mayUseViterbi = optionsOf(parsed.job.spec).hasNerConventions === true;
-  const output = objective.output(facts.labels, resolveLoss(train, objective), { mayUseViterbi });
+  const output = objective.output(facts.labels, resolveLoss(train, objective));
   const { head } = applyRules(headRules, { head: [] }, { ...facts, output });
   requirePooling(parsed, facts, head);
   return {
@@ -49,7 +47,7 @@ function requirePooling(parsed: ParsedJob, facts: JobFacts, head: ResolvedModel[
   if (!hasClips(spec)) throw refusal(`but ${spec.task} does not pool clips`);
   if (facts.hasPretrainedHead) throw refusal("but the job continues the model's own head");
   if (!allowsLinearProbe(spec) || !head.some(({ kind }) => kind === 'clipPooling'))
-    throw refusal('which needs a preset that trains the head first, without model.head, SGD or older defaults');
+    throw refusal('which needs a preset that trains the head first, without model.head or SGD');
   if (!poolingsFor(facts.features).includes(pooling))
     throw refusal(`which does not suit features of shape ${facts.features.join(' x ')}`);
 }

@@ -23,7 +23,7 @@ import { defaultLearningRate } from './rules/stage-draft.ts';
 import { stagesOf } from './rules/stage-rules.ts';
 import { baseShards } from './schema/data.ts';
 import { apiVersion, type JobSpec, trainersLimit } from './schema/job.ts';
-import { optimizerSchema, presetOf } from './schema/train.ts';
+import { optimizerSchema } from './schema/train.ts';
 
 type OptimizerChoice = NonNullable<JobSpec['train']['optimizer']>;
 
@@ -36,14 +36,12 @@ export interface Overrides {
    * it.
    */
   readonly trainers?: number | undefined;
-  /** Gives the job the default shards that it would have if the file set train.optimizer. */
-  readonly assumesOptimizer?: boolean;
 }
 
 /** Resolves a job. Throws JobInvalid for threads that the engine does not have. */
 export function resolveJob(parsed: ParsedJob, facts: JobFacts, overrides: Overrides = {}): ResolvedJob {
   const { metadata, spec } = parsed.job;
-  const schedule = scheduleFacts(spec, facts, overrides);
+  const schedule = scheduleFacts(spec, facts);
   const stages = stagesOf(schedule);
   const { output, ...operation } = resolveOperation(parsed, facts, overrides);
   return {
@@ -145,19 +143,19 @@ export function resolveSplit(split: JobSpec['data']['split'], repeat?: JobSpec['
 
 /** The stages of a job, with a preset expanded. */
 export function resolveStages(spec: JobSpec, facts: StageFacts): readonly ResolvedStage[] {
-  return stagesOf(scheduleFacts(spec, facts, {}));
+  return stagesOf(scheduleFacts(spec, facts));
 }
 
-function scheduleFacts(spec: JobSpec, facts: StageFacts, overrides: Overrides): ScheduleFacts {
+function scheduleFacts(spec: JobSpec, facts: StageFacts): ScheduleFacts {
   const optimizer = spec.train.optimizer ?? defaultOptimizer(facts);
-  const assumed = overrides.assumesOptimizer ? { ...spec, train: { ...spec.train, optimizer } } : spec;
-  const { microBatch, shards } = batchOf({ ...facts, spec: assumed });
+  const { microBatch, shards } = batchOf({ ...facts, spec });
   const trainSamples = trainSizeOf(facts.labels) || 1;
   return {
     ...facts,
     ...resolveOptimizer(optimizer),
     spec,
-    preset: presetOf(spec.train.schedule),
+    isRateSet: spec.train.optimizer !== undefined,
+    epochs: spec.train.schedule?.epochs,
     microBatch,
     shards,
     trainSamples,

@@ -26,12 +26,11 @@ it('a GPU job of a transformer compiles by default if it is long, and trainers.c
     [undefined, long('head/**')],
     [undefined, long('**'), 'trainers.compile=false'],
     [undefined, long('**'), 'trainers.gpus=0'],
-    [undefined, long('**'), 'defaults=5'],
   ] as const) {
     assert.equal((await prepare(...set)).job.trainers.compile, compiles, set.join(' '));
   }
-  const [compiled, released] = [await prepare(long('**')), await prepare(long('**'), 'defaults=5')];
-  assert.equal(compiled.jobDigest, released.jobDigest);
+  const [compiled, uncompiled] = [await prepare(long('**')), await prepare(long('**'), 'trainers.compile=false')];
+  assert.equal(compiled.jobDigest, uncompiled.jobDigest);
 });
 
 it('a long GPU job of a CNN does not compile by default', async (context) => {

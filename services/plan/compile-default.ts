@@ -1,5 +1,5 @@
 // Decides whether a job compiles its backbone. The choice affects the weights, so it follows from the job alone, and never
-// from the GPU, the number of trainers or the cache. Changing it needs a new version of `spec.defaults`. Pure.
+// from the GPU, the number of trainers or the cache. Pure.
 
 import { nominalSize } from '@thaw/common/data/size-factor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';

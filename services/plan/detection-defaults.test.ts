@@ -52,16 +52,11 @@ it('an object detection job gets a default head, loss and schedule that suit its
     assert.equal((await prepare('model.adapters={rank: 2}')).graph.adapters?.length, 12);
   });
 
-  await context.test(
-    "a detection job pinned to version 1 of the defaults keeps that version's head, loss and schedule",
-    async () => {
-      const [{ job }, { job: first }] = [await prepare(asBackbone), await prepare(asBackbone, 'defaults=1')];
-      assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['qualityBoxes', 'cosine']);
-      assert.deepEqual([job.model.head[1]?.kind, first.model.head[1]?.kind], ['batchNormalization', 'convolution']);
-      assert.deepEqual([first.train.loss, first.stages[0]?.curve], [{ kind: 'focalBoxes', gamma: 2 }, 'constant']);
-      assert.deepEqual(first.model.head.at(-1), { kind: 'convolution', filters: 6, size: 1, activation: 'linear' });
-    },
-  );
+  await context.test('a detector that serves as a backbone gets a normalized head and cosine stages', async () => {
+    const { job } = await prepare(asBackbone);
+    assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['qualityBoxes', 'cosine']);
+    assert.equal(job.model.head[1]?.kind, 'batchNormalization');
+  });
 
   await context.test("DETR's set prediction loss is rejected for a detection head that is not DETR-style", async () => {
     await assert.rejects(prepare(asBackbone, 'train.loss={setPrediction: {}}'), {

@@ -15,7 +15,7 @@ export interface ExplainedValue {
   readonly origin: 'job file' | 'model' | 'default';
   /** The rules that have set or changed it, in order. */
   readonly rules: readonly string[];
-  /** The job file's field that overrides it; null if only `defaults` or another schedule changes it. */
+  /** The job file's field that overrides it; null if only another schedule changes it. */
   readonly field: string | null;
 }
 

@@ -1,7 +1,7 @@
 // Estimates the peak of TensorFlow's GPU allocator in a stage. The CUDA context and convolution workspaces come on top.
 // Cached features are left out, because a trainer evicts them when it needs the memory.
 // test/gpu/memory.gpu.ts compares the estimate with the allocator. Video jobs get their activation checkpoints from this
-// estimate, so a change that moves those needs a new version of `spec.defaults`.
+// estimate, so a change here can move those.
 
 import { isStoredAsHalf } from '@thaw/common/tensors/large-tensor.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';

@@ -1,5 +1,5 @@
 // Merges the shards of a head stage into as few micro-batches as fit, at the same batch size (ADR 52). The choice affects
-// the weights, so it depends neither on the trainers nor on their device. Changing a limit needs a new `spec.defaults`. Pure.
+// the weights, so it depends neither on the trainers nor on their device. Pure.
 
 import { nominalSize } from '@thaw/common/data/size-factor.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';

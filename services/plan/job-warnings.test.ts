@@ -31,6 +31,14 @@ test('a batch size at least as large as the training set causes a warning that n
   assert.match(warnings(9, { stages: [{ name: 'a', microBatch: 2 }] }).join(), /lower data\.shards$/);
 });
 
+test('spec.defaults causes one warning, which points to the changelog', () => {
+  for (const defaults of [1, 5, 7]) {
+    const warnings = jobWarnings(aJob({ defaults }), resolved() as never, { graph: tinyGraph(), trainSamples: 25 });
+    assert.equal(warnings.length, 1);
+    assert.match(warnings.join(), /^spec\.defaults: \d is ignored.*changelog/);
+  }
+});
+
 test('mixup and CutMix on input pixels cause a warning, but on cached features they do not', () => {
   const train = (mixup: string | null, cutmix: string | null) =>
     resolved({ train: { mixup: mixup && { at: mixup }, cutmix: cutmix && { at: cutmix } } }) as never;

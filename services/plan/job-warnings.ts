@@ -24,6 +24,7 @@ export function jobWarnings(
   { graph, trainSamples, classes = [] }: WarningContext,
 ): string[] {
   return [
+    ...ignoredFieldWarnings(parsed),
     ...engineWarnings(parsed, job),
     ...stepWarnings(job, trainSamples),
     ...mixWarnings(job),
@@ -33,6 +34,14 @@ export function jobWarnings(
     ),
     ...mirroredClassWarnings(classes, flipAxes(job.data.augment)),
     ...otherJobsWarnings(job, graph),
+  ];
+}
+
+function ignoredFieldWarnings({ job: { spec } }: ParsedJob): string[] {
+  if (spec.defaults === undefined) return [];
+  return [
+    `spec.defaults: ${spec.defaults} is ignored, and new runs get the current defaults; the changelog lists the ` +
+      'fields that restore an earlier cost or sampling',
   ];
 }
 

@@ -5,8 +5,7 @@ import { adapterLayers } from '@thaw/graph/adapters/adapters.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { stageRateMax } from '@thaw/job/rules/large-dataset.ts';
-import { isInVersion } from '@thaw/job/rules/rule.ts';
-import { fineTuningRate, gentleUnfreezing } from '@thaw/job/rules/stage-rules.ts';
+import { fineTuningRate } from '@thaw/job/rules/preset-stages.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
@@ -25,8 +24,7 @@ export function learningRateWarnings(spec: JobSpec, graph: Graph, stages: readon
   const adapters = new Set(graph.adapters?.flatMap(adapterLayers));
   return stages.flatMap(({ stage: { name, optimizer, learningRate, layerDecay }, layers }, index) => {
     const isAdaptive = optimizer.kind !== 'sgd' && optimizer.kind !== 'momentum';
-    const isChosen =
-      spec.train.optimizer ?? (listed ? listed[index]?.learningRate : isInVersion(gentleUnfreezing, spec));
+    const isChosen = !listed || (spec.train.optimizer ?? listed[index]?.learningRate);
     const isChecked = isAdaptive && (isTransformer(graph) || !isChosen);
     const unfreezes = layers.some((path) => path.startsWith('backbone/') && !adapters.has(path));
     if (!isChecked || !unfreezes || learningRate * layerDecay < 10 * usual) return [];
@@ -42,7 +40,7 @@ export function localRateWarnings(spec: JobSpec, { data, stages }: ResolvedJob):
   const { train } = spec;
   return stages.flatMap((stage, index) => {
     const { name, optimizer, learningRate, localSteps } = stage;
-    const rateMax = stageRateMax(stage, spec, data.shards);
+    const rateMax = stageRateMax(stage, data.shards);
     const isDefault = localSteps && (train.localSteps ?? train.schedule?.stages?.[index]?.localSteps) === undefined;
     if (!isDefault || optimizer.kind === 'sgd' || optimizer.kind === 'momentum' || learningRate <= rateMax) return [];
     return [

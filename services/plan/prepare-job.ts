@@ -29,11 +29,10 @@ import { type Overrides, resolveJob } from '@thaw/job/resolve.ts';
 import type { ResolvedJob, ResolvedModel } from '@thaw/job/resolved-job.ts';
 import { denseRules } from '@thaw/job/rules/dense-rules.ts';
 import { gridRules } from '@thaw/job/rules/input-rules.ts';
-import { optionsOf } from '@thaw/job/rules/option-rules.ts';
-import { recipeRules } from '@thaw/job/rules/recipe-rules.ts';
+import { loraJobRules } from '@thaw/job/rules/lora-preset.ts';
 import type { RuleEffect } from '@thaw/job/rules/rule.ts';
 import { applyRules } from '@thaw/job/rules/rule.ts';
-import type { Recipe } from '@thaw/job/rules/video-recipe.ts';
+import { type Recipe, withVideoRecipe } from '@thaw/job/rules/video-recipe.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { defaultFormats } from '@thaw/models/require-formats.ts';
 import { pretrainedOutputs } from '@thaw/models/sources/pretrained-head.ts';
@@ -160,9 +159,9 @@ function withRecipe(parsed: ParsedJob, { source, trunk }: Pretrained, facts: Job
     trainSamples: trainSizeOf(facts.labels),
   };
   const recipe: Recipe = { ...applyRules(denseRules, given, known), augment: facts.samples.augment };
-  const { augment, search, ...spec } = applyRules(recipeRules, recipe, known);
+  const { augment, search, ...spec } = withVideoRecipe(recipe, known);
   return {
-    parsed: { ...parsed, job: { ...parsed.job, spec } },
+    parsed: { ...parsed, job: { ...parsed.job, spec: applyRules(loraJobRules, spec, known) } },
     facts: { ...facts, samples: { ...facts.samples, augment }, search },
   };
 }
@@ -178,14 +177,14 @@ function requireOneSplit({ data: { split } }: JobSpec, { dividedBy }: IndexedDat
 
 /** Collects the defaults that come from the model and the dataset. */
 function factsOf(
-  { model, task, defaults }: JobSpec,
+  { model, task }: JobSpec,
   { source, trunk, isShortened }: Pretrained,
   { data: { manifest, format }, samples }: ChunkedData,
 ): Omit<JobFacts, 'hasTensorflow'> {
   return {
     labels: { names: manifest.classes, values: manifest.sets.train.labels, skeleton: manifest.skeleton },
     defaultCut: source.defaultCut,
-    hasOwnCut: model.cut !== undefined && !(isShortened && optionsOf({ task, defaults }).keepsHeadAtDepth),
+    hasOwnCut: model.cut !== undefined && !isShortened,
     features: outputShapeOf(trunk),
     usualFeatures: source.usualFeatures,
     usualHead: source.usualHead,

@@ -1,14 +1,16 @@
 // All rules, in the order in which they resolve a job. The last ones are here, because they need the stages' costs.
 
+import { boundedSplits } from '@thaw/datasets/data-spec.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { batchRules } from '@thaw/job/rules/batch-rules.ts';
 import { denseRules } from '@thaw/job/rules/dense-rules.ts';
 import { headRules } from '@thaw/job/rules/head-rules.ts';
 import { frameRules, gridRules, hasClips, samplingRules } from '@thaw/job/rules/input-rules.ts';
-import { optionRules } from '@thaw/job/rules/option-rules.ts';
-import { recipeRules } from '@thaw/job/rules/recipe-rules.ts';
+import { headFirstRule } from '@thaw/job/rules/linear-probe.ts';
+import { loraJobRules } from '@thaw/job/rules/lora-preset.ts';
 import type { Rule, RuleContext, RuleText } from '@thaw/job/rules/rule.ts';
 import { stageRules } from '@thaw/job/rules/stage-rules.ts';
+import { videoRules } from '@thaw/job/rules/video-recipe.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { withActivationCheckpoints, withoutFusedCheckpoints } from './activation-checkpoints.ts';
 import { jobRepaysCompilation } from './compile-default.ts';
@@ -26,7 +28,6 @@ export const compiled = (job: ResolvedJob): ResolvedJob => ({ ...job, trainers: 
 export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
   {
     name: 'shared-boundary',
-    since: 5,
     when: 'stages of a video job train the backbone',
     sets: 'one cache boundary for them, in float16 or at the frames',
     why: 'Features inside a video model are larger than the frames.',
@@ -35,7 +36,6 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
   },
   {
     name: 'compact-copies',
-    since: 6,
     when: 'a stage of a video job has no frozen prefix',
     sets: 'training on compact copies of the clips',
     why: 'Decoding the originals in every epoch leaves the GPU idle.',
@@ -43,7 +43,6 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
   },
   {
     name: 'copies-throughout',
-    since: 7,
     when: '`compact-copies` applies to a stage',
     sets: 'the same copies as the input of the head search and of all other stages',
     why: 'Each video is then decoded once, which needs no GPU.',
@@ -51,11 +50,10 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
   },
   {
     name: 'head-batches',
-    since: 7,
     when: '`head-shards` applies',
     sets: 'the same batch in the fewest shards that fit a trainer',
     why: 'Each shard costs the host a launch.',
-    yieldsTo: [{ field: 'train.microBatch' }],
+    yieldsTo: ['train.microBatch'],
     apply: (job, facts) => ({
       ...job,
       stages: facts.stages.map((stage) => withMergedShards({ ...facts, job }, stage)),
@@ -63,7 +61,6 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
   },
   {
     name: 'activation-checkpoints',
-    since: 5,
     when: 'a stage of a video job needs more than a 24 GB GPU',
     sets: 'the fewest activation checkpoints that fit',
     why: 'Such GPUs are common.',
@@ -71,7 +68,6 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
   },
   {
     name: 'compilation',
-    since: 6,
     when: "a transformer's GPU job takes an A100 about ten minutes or more",
     sets: 'compilation in bfloat16',
     why: 'Compiling takes two or three minutes.',
@@ -80,7 +76,6 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
   },
   {
     name: 'fused-activations',
-    since: 7,
     when: 'a compiled stage with `activation-checkpoints` fits a 16 GB GPU without them',
     sets: 'no activation checkpoints with fused attention',
     why: 'Recomputation would cost a sixth of the step.',
@@ -92,12 +87,14 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
 ];
 
 export const allRules: readonly RuleText[] = [
-  ...optionRules,
+  boundedSplits,
+  headFirstRule,
   ...gridRules,
   ...frameRules,
   ...samplingRules,
   ...denseRules,
-  ...recipeRules,
+  ...Object.values(videoRules),
+  ...loraJobRules,
   ...batchRules,
   ...stageRules,
   ...headRules,

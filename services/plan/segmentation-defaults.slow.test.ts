@@ -45,16 +45,13 @@ it('a semantic segmentation job gets a default head, loss and schedule', async (
     },
   );
 
-  await context.test(
-    'a segmentation job pinned to version 3 of the defaults trains in one stage of fixed length',
-    async () => {
-      const { job } = await prepare('defaults=3');
-      assert.deepEqual(
-        job.stages.map((stage) => [stage.length, stage.learningRate, stage.warmupSteps, stage.curve, stage.batchNorm]),
-        [[{ kind: 'epochs', epochs: 31 }, 0.03, 10, 'cosine', 'train']],
-      );
-    },
-  );
+  await context.test('a segmentation job with a number of epochs trains in one stage of fixed length', async () => {
+    const { job } = await prepare('epochs=31');
+    assert.deepEqual(
+      job.stages.map((stage) => [stage.length, stage.learningRate, stage.warmupSteps, stage.curve, stage.batchNorm]),
+      [[{ kind: 'epochs', epochs: 31 }, 0.03, 10, 'cosine', 'train']],
+    );
+  });
 
   await context.test(
     "an explicit loss, learning rate and epoch count override the feature pyramid head's defaults",
@@ -81,26 +78,16 @@ it('a semantic segmentation job gets a default head, loss and schedule', async (
     },
   );
 
-  await context.test(
-    "a segmentation job pinned to version 2 of the defaults keeps that version's head, loss and schedule",
-    async () => {
-      const { job, graph } = await prepare('defaults=2');
-      assert.deepEqual(outputShapeOf(graph), [3, 4, 3]);
-      assert.deepEqual([job.train.loss.kind, job.stages[0]?.curve], ['crossEntropy', 'constant']);
-    },
-  );
-
   for (const field of [
     'model.cut=block_5_add',
     'model.head=[{convolution: {filters: 8}}]',
     'train.schedule={preset: full}',
     'train.schedule={stages: [{name: head, trainable: [head/**], epochs: 1}]}',
   ]) {
-    await context.test(
-      `a segmentation job that sets ${field} falls back to the older defaults (version 2)`,
-      async () => {
-        assert.equal((await prepare(field)).jobDigest, (await prepare(field, 'defaults=2')).jobDigest);
-      },
-    );
+    await context.test(`a segmentation job that sets ${field} gets no feature pyramid`, async () => {
+      const { model, train, stages } = (await prepare(field)).job;
+      assert.ok(!model.head.some(({ kind }) => kind === 'featurePyramid'));
+      assert.deepEqual([train.loss.kind, stages[0]?.curve], ['crossEntropy', 'constant']);
+    });
   }
 });

@@ -21,7 +21,7 @@ import { cachedSamples, stageBytes, viewsUsed } from './trainer-needs.ts';
 export interface TrainingMethod {
   readonly name: string;
   readonly trainableParameters: number;
-  /** Total traffic between nodes per step. The name is a released JSON key. */
+  /** Total traffic between nodes per step. The name is a key of the JSON output. */
   readonly brokerBytesPerStep: number;
   /** Memory of one trainer when there are trainers.min of them. */
   readonly memoryBytes: number;

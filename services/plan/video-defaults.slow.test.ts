@@ -86,7 +86,7 @@ for (const [clips, set, differences] of [
   [1000, [], {}],
   [20_000, [], { width: 224 }],
   [20_000, ['model.input.size=64'], { width: 64 }],
-  [20_000, ['defaults=4'], { ...headOnly, resize: 'crop', depths: 0 }],
+  [20_000, ['defaults=4'], { width: 224 }],
   [20_000, ['repeat={schedule: "@daily"}'], { ...headOnly, depths: 0 }],
   [999, ['train.schedule.preset=lp-lora'], {}],
   [1000, ['train.schedule.preset=linear-probe'], headOnly],
@@ -163,7 +163,6 @@ it('a pinned depth and pooling give the model and the stages of a search that ch
 for (const field of [
   'model.head=[{flatten: {}}]',
   'train.schedule.preset=full',
-  'defaults=4',
   'model.input={frames: 2, segments: 1}',
 ]) {
   it(`model.pooling is refused with ${field}`, async () => {
@@ -195,7 +194,6 @@ const lastBlock = stagesOf(['head/**', 1], ['backbone/block_1_*', 1]);
 for (const [set, expected] of [
   [[lastBlock], 'block_0_add2:float16'],
   [[lastBlock, 'model.features.precision=float32', 'model.input.size=32'], 'block_0_add2:float32'],
-  [[lastBlock, 'defaults=4'], 'block_0_add2:float32'],
   [[stagesOf(['head/**', 1], ['backbone/block_1_*', 1], ['**', 1])], 'clip:float32'],
   [['train.schedule.preset=ulmfit'], 'clip:float32'],
   [['train.schedule.preset=lp-lora', 'data.augment=[]'], 'clip:float32'],
@@ -228,7 +226,7 @@ it('a stage that would not fit in 24 GB gets activation checkpoints, whatever it
         ...set,
       ])
     ).job.stages[0]?.checkpoints;
-  assert.deepEqual([await checkpointsWith(2), await checkpointsWith(4096, 'defaults=4')], [undefined, undefined]);
+  assert.equal(await checkpointsWith(2), undefined);
   assert.ok(await checkpointsWith(4096));
   assert.deepEqual(await checkpointsWith(4096, 'trainers.replicas=8', 'trainers.min=8'), await checkpointsWith(4096));
 });
@@ -260,14 +258,6 @@ it('the estimate of an epoch counts the rows that fit neither in the store nor o
 
 for (const [set, expected] of [
   [['train.schedule.preset=lp-lora'], [true, true]],
-  [
-    ['train.schedule.preset=lp-lora', 'defaults=6'],
-    [false, true],
-  ],
-  [
-    ['train.schedule.preset=lp-lora', 'defaults=5'],
-    [false, false],
-  ],
   [['train.schedule.preset=full'], [true]],
   [[lastBlock], [false, false]],
 ] as const) {

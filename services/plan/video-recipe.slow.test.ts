@@ -74,7 +74,6 @@ it('a large job overlaps its steps on more shards, and its head keeps its batch'
   assert.deepEqual(await batchesOf(20_000), [64, 64, 2, true, 1e-3]);
   assert.deepEqual(await batchesOf(20_000, 'train.localSteps=1'), [16, 64, 2, undefined, 1e-3]);
   assert.deepEqual(await batchesOf(20_000, 'train.microBatch=4'), [16, 64, 4, 4, 1e-3]);
-  assert.deepEqual(await batchesOf(20_000, 'defaults=6'), [16, 64, 2, 4, 1e-3]);
   assert.deepEqual(await batchesOf(20_000, 'data.shards=128'), [128, 256, 2, true, 7.1e-4]);
   assert.equal((await prepare(1000, 'data.shards=16')).job.stages[1]?.overlapsSteps, true);
   assert.deepEqual(await batchesOf(1000), [8, 16, 2, undefined, 1e-3]);
@@ -108,17 +107,14 @@ it("the job file's epochs and learning rate leave the head stage as it is", asyn
   ]);
 });
 
-it('the recipe of each version of the defaults', async () => {
-  const recipeOf = async (clips: number, ...set: string[]) => {
-    const { data, train, stages } = (await prepare(clips, ...set)).job;
+it('the recipe of a small and a large dataset', async () => {
+  const recipeOf = async (clips: number) => {
+    const { data, train, stages } = (await prepare(clips)).job;
     const [{ area }, { learningRate, length, clipNorm, advanceOn }] = [Object(data.augment[1]), Object(stages[1])];
     return [area[0], learningRate, length.epochs, advanceOn?.patience, clipNorm, train.onNonFinite];
   };
   assert.deepEqual(await recipeOf(1000), [0.85, 1e-3, 10, undefined, 1, 'skipRare']);
   assert.deepEqual(await recipeOf(20_000), [0.85, 1e-3, 5, undefined, 1, 'skipRare']);
-  assert.deepEqual(await recipeOf(1000, 'defaults=6'), [0.5, 5e-4, 5, 3, 1, 'skipRare']);
-  assert.deepEqual(await recipeOf(20_000, 'defaults=6'), [0.7, 1e-3, 5, 3, 1, 'skipRare']);
-  assert.deepEqual(await recipeOf(1000, 'defaults=5'), [0.7, 1e-3, 5, 3, undefined, 'fail']);
 });
 
 it('the checks of the loss end rounds, and precede the end of the first epoch', async () => {
@@ -152,23 +148,15 @@ it("a head stage on a part of the clips has that part's steps, validation and es
 it('the head stages of a large job take their batch in as few shards as fit', async () => {
   const batchesOf = ({ job }: PreparedJob) => job.stages.map(({ shards, microBatch }) => [shards, microBatch]);
   const merged = await prepare(20_000, 'train.schedule.preset=lp-lora', 'train.schedule.headSamples=2000');
-  const [earlier, own] = [await prepare(20_000, 'defaults=6'), await prepare(20_000, 'train.microBatch=4')];
-  const [head, lora] = earlier.job.stages.map(({ microBatch }) => microBatch) as [number, number];
   assert.deepEqual(batchesOf(merged), [
-    [1, 16 * head],
-    [undefined, lora],
-    [1, 16 * head],
+    [1, 64],
+    [undefined, 2],
+    [1, 64],
   ]);
-  assert.deepEqual(
-    [batchesOf(earlier)[0], batchesOf(own)[0]],
-    [
-      [undefined, head],
-      [16, 4],
-    ],
-  );
+  assert.deepEqual(batchesOf(await prepare(20_000, 'train.microBatch=4'))[0], [16, 4]);
   assert.ok(hasPretrainedPrefix(widestCuts(merged.graph, merged.job.stages), 2), 'a pass can serve the fallback');
   const probe = await prepare(20_000, 'train.schedule.preset=linear-probe');
-  assert.deepEqual(batchesOf(probe), [[1, 16 * head]]);
+  assert.deepEqual(batchesOf(probe), [[1, 64]]);
   const planned = probe.stages[0] as PreparedStage;
   const shardsWith = (boundaryFloats: number) =>
     withMergedShards(probe, {
@@ -195,7 +183,7 @@ it('the LoRA stage waits only for the copies that arrive neither before nor duri
 });
 
 it('no rule changes a value that another rule of the recipe has set', async () => {
-  const names = new Set(videoRules.map(({ name }) => name));
+  const names = new Set(Object.values(videoRules).map(({ name }) => name));
   const { trace = [] } = await prepare(20_000);
   const paths = trace.flatMap(({ rule, changed }) =>
     changed.filter((one) => names.has(rule.name) || one.startsWith('stages.1.')),
@@ -225,14 +213,13 @@ it('only a large GPU job has preprocessing pods by default, and a job that canno
     await prepare(1000, 'trainers.gpus=1'),
     await prepare(20_000),
     await prepare(1000, asked),
-    await prepare(1000, asked, 'defaults=6'),
     await prepare(1000, asked, 'train.schedule.preset=linear-probe'),
   ];
   const isWarned = ({ plan }: PreparedJob) =>
     plan.warnings?.some((one) => one.startsWith('spec.preprocessing')) ?? false;
   assert.deepEqual(
     jobs.map((job) => preprocessingPods(job)),
-    [0, 0, 2, 0, 0],
+    [0, 0, 2, 0],
   );
-  assert.deepEqual(jobs.map(isWarned), [false, false, false, true, true]);
+  assert.deepEqual(jobs.map(isWarned), [false, false, false, true]);
 });

@@ -1,5 +1,5 @@
 // Advises train.localSteps for a stage, from estimated times in `thaw plan` and from measured times during a run.
-// The defaults for large datasets use the same limits, so changing one needs a new version of `spec.defaults`.
+// The defaults for large datasets use the same limits, so changing one changes the weights of new runs.
 
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { localStepsShardsMax } from './rounds.ts';

@@ -44,8 +44,6 @@ export interface ResolvedStage {
   readonly localSteps?: number;
   /** Set if each step is computed while the previous one is all-reduced (ADR 53). It excludes `localSteps`. */
   readonly overlapsSteps?: true;
-  /** Set if a round adds the shards' mean gradient to the second moment (ADR 28), as it does from `defaults: 4` on. */
-  readonly normalizesRounds?: true;
   /**
    * Overrides the job's `data.views` in this stage. `plain` has no augmentation. `fresh` draws a new view
    * in every epoch, and caches none.

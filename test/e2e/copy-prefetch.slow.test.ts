@@ -23,7 +23,6 @@ const splitOf = (clip: number): string => (clip < trainClips ? 'train' : clip < 
 const keyOf = (clip: number): string => `clips/${splitOf(clip)}/class${clip % 2}/${clip}.mp4`;
 const setup: Setup = { folder, model, clips, keyOf, classes: 2, clipBytes: 3e4, latencyMilliseconds: 0 };
 const fields = {
-  defaults: 7,
   data: { source: 's3://data/clips', shards: 4 },
   train: { microBatch: 2, schedule: { preset: 'lp-lora', epochs: 1 } },
 };

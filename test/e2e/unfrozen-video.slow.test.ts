@@ -17,7 +17,6 @@ const frameBytes = 4 * 24 * 24 * 3;
 const model = { source: `file:${folder}/model`, input };
 const setup: Setup = { folder, model, clips: 80, classes: 4, clipBytes: 1e5, latencyMilliseconds: 20 };
 const jobWith = (schedule: object, data: object = {}) => ({
-  defaults: 5,
   data: { source: 's3://data/clips', shards: 4, ...data },
   train: { microBatch: 2, localSteps: 2, schedule },
   output: { weights: 'last' },

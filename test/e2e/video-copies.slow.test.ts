@@ -26,7 +26,6 @@ const comparedCopies = 2;
 const headSteps = (2 * trainClips) / 8;
 const noCache = { cache: { memory: '0', disk: '0' } };
 const jobWith = (train: object = {}) => ({
-  defaults: 6,
   data: { source: 's3://data/clips', shards: 4 },
   train: { microBatch: 2, localSteps: 2, schedule: { preset: 'lp-lora', epochs: 2 }, ...train },
 });
@@ -59,17 +58,12 @@ async function scaleAndKill(job: HostedJob): Promise<void> {
   await job.replaceTrainer();
 }
 
-describe('a LoRA stage on compact copies, with defaults 6', { skip: await skipWithoutEngine() }, () => {
+describe('a LoRA stage on compact copies', { skip: await skipWithoutEngine() }, () => {
   let stored: Run;
 
   before(async () => {
     await writeClipModel(path.join(folder, 'model'), 'V-JEPA 2');
     stored = await runWith({ trainers: noCache });
-  });
-
-  it('decodes each video once for its features, and once for its copy', () => {
-    const once = decodedClips(stored) - (clips - testClips);
-    assert.ok([0, 1].includes(once - clips - checkedClips), `${decodedClips(stored)}`);
   });
 
   it('stores the copies of samples that are mixed at the input', async () => {
@@ -86,17 +80,18 @@ describe('a LoRA stage on compact copies, with defaults 6', { skip: await skipWi
     assert.deepEqual(await outcomeOf(later), await outcomeOf(stored));
   });
 
-  it('has the same result without a store', async () => {
-    const run = await runWith({ storeBytes: 0, trainers: { cache: { memory: '256Ki', disk: '0' } } });
-    assert.ok(decodedClips(run) > 2.5 * clips, `${decodedClips(run)}`);
-    assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
-  });
-
-  it('has the same result with some copies, through scaling and a kill', async () => {
-    const disturb: Disturbance = (job) => untilLoraStep(job).then(() => scaleAndKill(job));
-    const run = await runWith({ storeBytes: 8e5, trainers: { cache: { memory: '0', disk: '200Ki' } }, disturb });
-    assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
-  });
+  // A job is refused unless its copies fit in the store or in memory. Those in memory are lost with the trainer.
+  for (const [storeBytes, disk, remadeMin] of [
+    [0, '0', trainClips],
+    [8e5, '200Ki', 1],
+  ] as const) {
+    it(`has the same result with a store of ${storeBytes} bytes, through scaling and a kill`, async () => {
+      const disturb: Disturbance = (job) => untilLoraStep(job).then(() => scaleAndKill(job));
+      const run = await runWith({ storeBytes, trainers: { cache: { memory: '2Mi', disk } }, disturb });
+      assert.ok(decodedClips(run) >= decodedClips(stored) + remadeMin, `${decodedClips(run)}`);
+      assert.deepEqual(await outcomeOf(run), await outcomeOf(stored));
+    });
+  }
 
   it('trains on the copies of archived videos, also on new trainers', async () => {
     const disturb: Disturbance = async (job, bucket) => {
@@ -110,7 +105,7 @@ describe('a LoRA stage on compact copies, with defaults 6', { skip: await skipWi
 });
 
 describe('a job whose stages all read compact copies', { skip: await skipWithoutEngine() }, () => {
-  const fields = { ...jobWith(), defaults: 7 };
+  const fields = jobWith();
   let stored: Run;
 
   before(async () => {
@@ -145,7 +140,7 @@ describe('a job whose stages all read compact copies', { skip: await skipWithout
 
   it('fails before training if too many test clips are unreadable, though the part that it reads first is within the limit', async () => {
     // With this limit, every second test clip is read first. Three of those four are within the limit of six.
-    const fields = { ...jobWith(), defaults: 7, data: { ...jobWith().data, maxBadSamples: 0.75 } };
+    const fields = { ...jobWith(), data: { ...jobWith().data, maxBadSamples: 0.75 } };
     const tests = Array.from({ length: testClips }, (_, i) => keyOf(clips - testClips + i)).sort();
     let job: HostedJob | undefined;
     const disturb: Disturbance = async (started, bucket) => {

@@ -6,7 +6,6 @@ import { weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
 import type { SavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { prepareStored } from '@thaw/coordinator/resume/prepare-stored.ts';
 import { changesBetween, lowerRateSettings } from '@thaw/job/corrections.ts';
-import { latestDefaults } from '@thaw/job/defaults-version.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -33,7 +32,7 @@ for (const [workload, samples, ...set] of [
     const prepare = await openCorpus(await temporaryFolder(context), corpusWorkloads[workload] as Workload);
 
     async function start(overrides: readonly string[], stopped?: Run): Promise<Run> {
-      const given = { defaults: latestDefaults, samples, set: [...(stopped?.saved.set ?? []), ...overrides] };
+      const given = { samples, set: [...(stopped?.saved.set ?? []), ...overrides] };
       let text = { jobText: '', fileName: '', baseDir: '' };
       const run = await prepare(given, (options) => {
         text = options;

@@ -64,7 +64,7 @@ for (let i = 0; i < 20; i++)
   await writeFiles(cwd, { [`train/${i % 2 ? 'wave' : 'clap'}/${i}.mp4`]: await video(17 * i) });
 const model = { source: 'file:backbone', input: flashInput };
 await writeFiles(cwd, {
-  'job.yaml': JSON.stringify({ task: 'videoClassification', defaults: 4, model, data: { source: 'train', shards: 1 } }),
+  'job.yaml': JSON.stringify({ task: 'videoClassification', model, data: { source: 'train', shards: 1 } }),
 });
 await thawOutput(['run', 'job.yaml', '--trainers', '1', '--epochs', '1', '--out', 'out'], { cwd });
 

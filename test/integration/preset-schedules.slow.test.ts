@@ -16,7 +16,7 @@ import { blockSize } from '@thaw/graph/block-size.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { rankableBlocks } from '@thaw/graph/stages/ranked.ts';
-import type { Preset } from '@thaw/job/rules/presets.ts';
+import type { Preset } from '@thaw/job/schema/train.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { openImageReader } from '@thaw/tasks/modalities/images/open-reader.ts';

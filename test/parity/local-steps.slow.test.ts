@@ -17,7 +17,6 @@ const everything = {
   emaDecay: 0.9,
   l2sp: 0.1,
   clipNorm: 0.5,
-  normalizesRounds: true,
 } as const;
 
 /** Starts round `number`, and takes the steps of some shards. A device updates ahead in every second round. */
@@ -110,7 +109,6 @@ for (const path of ['host', 'device'] as const) {
 describe('local SGD on the device', { skip }, () => {
   const cases: readonly Case[] = [
     ...optimizers.map((optimizer) => ({ optimizer })),
-    ...optimizers.filter((one) => 'epsilon' in one).map((optimizer) => ({ optimizer, normalizesRounds: true })),
     { ...everything, isSplit: true, optimizer: { kind: 'momentum', momentum: 0.9, nesterov: false } },
   ];
   for (const options of cases) {

@@ -1,13 +1,11 @@
-// A seeded corpus of jobs over all tasks, presets, dataset sizes and versions of the defaults. The models and samples are
+// A seeded corpus of jobs over all tasks, presets and dataset sizes. The models and samples are
 // tiny and real, and a large dataset repeats its training samples.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { SampleColumns } from '@thaw/common/data/manifest.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
-import { jobDigest } from '@thaw/job/job-digest.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { detrWorkload, taskWorkload, transformerWorkloads, type Workload, writeWorkload } from '../gpu/workloads.ts';
@@ -47,20 +45,17 @@ const settings = [
 ];
 
 export interface CorpusJob {
-  readonly defaults: number;
   readonly samples: number;
   readonly set: readonly string[];
 }
 
-/** Two jobs for each version and schedule. */
-export function corpusJobs(workload: string, versions: readonly number[]): CorpusJob[] {
-  return versions.flatMap((defaults) =>
-    [...schedules, ...schedules].map((schedule, index) => {
-      const stream = keyedStream(defaults, 'initialise', workload, index);
-      const samples = sizes[Math.floor(sizes.length * stream.uniform())] as number;
-      return { defaults, samples, set: [...schedule, ...settings.filter(() => stream.uniform() < 0.09)] };
-    }),
-  );
+/** One job for each schedule. */
+export function corpusJobs(workload: string): CorpusJob[] {
+  return schedules.map((schedule, index) => {
+    const stream = keyedStream(7, 'initialise', workload, index);
+    const samples = sizes[Math.floor(sizes.length * stream.uniform())] as number;
+    return { samples, set: [...schedule, ...settings.filter(() => stream.uniform() < 0.09)] };
+  });
 }
 
 /** Writes a workload's files, and returns the function that prepares its jobs. */
@@ -78,11 +73,8 @@ export async function openCorpus(
     cacheDirectory: path.join(baseDir, 'cache'),
     hasTensorflow: true,
   };
-  const tiny = new Map<number, PreparedJob>();
-  return async ({ defaults, samples, set }, prepare = prepareJob) => {
-    const small =
-      tiny.get(defaults) ?? (await prepareJob({ ...options, set: [`defaults=${defaults}`, 'data.shards=1'] }));
-    tiny.set(defaults, small);
+  const small = await prepareJob({ ...options, set: ['data.shards=1'] });
+  return async ({ samples, set }, prepare = prepareJob) => {
     const { job, manifest, dataRoot: root } = small;
     const { train } = manifest.sets;
     const sets = {
@@ -93,7 +85,7 @@ export async function openCorpus(
     const dataset = { ...facts, root, dividedBy: 'fractions' as const, manifest: { ...manifest, sets } };
     return prepare({
       ...options,
-      set: [`defaults=${defaults}`, ...set],
+      set,
       stored: { data: dataset, settings: small.tokenizer && job.model.preprocessing },
     });
   };
@@ -106,17 +98,4 @@ function repeated({ timeRanges, videos, folds: _, ...columns }: SampleColumns, l
   };
   const longer = Object.entries(columns).map(([name, column]) => [name, column && repeat(column)]);
   return { ...Object.fromEntries(longer), videos, timeRanges: timeRanges && repeat(timeRanges, 2 * length) };
-}
-
-/** The start of the job digest without the files' contents, or "-" for a job that is rejected. */
-export async function outcomeOf(preparing: Promise<PreparedJob>): Promise<string> {
-  try {
-    const { job } = await preparing;
-    // Versions of Node.js round the fastai preset's power differently.
-    const rounded = job.stages.map((stage) => ({ ...stage, layerDecay: Number(stage.layerDecay.toPrecision(12)) }));
-    return jobDigest({ ...job, stages: rounded }, { model: 'sha256:0', data: '' }).slice(7, 13);
-  } catch (thrown) {
-    if (thrown instanceof ThawError && thrown.code !== 'Internal') return '-';
-    throw thrown;
-  }
 }

@@ -1,15 +1,14 @@
-// Rules for releases: a release's version names one protocol, one set of defaults and one version of the numerics.
+// Rules for releases: a release's version names one protocol and one version of the numerics.
 // CONTRIBUTING.md describes the release procedure.
 
 export interface Release {
   readonly version: string;
   readonly protocolVersion: number;
-  readonly latestDefaults: number;
   readonly numericsVersion: number;
 }
 
 /** Edit this only when you make a release. */
-export const lastRelease: Release = { version: '0.7.0', protocolVersion: 26, latestDefaults: 7, numericsVersion: 2 };
+export const lastRelease: Release = { version: '0.7.0', protocolVersion: 26, numericsVersion: 2 };
 
 /** Compares the checkout with the last release. Only a later `-dev` version may differ from it. */
 export function changesSinceRelease(current: Release, released: Release): string[] {
@@ -19,7 +18,7 @@ export function changesSinceRelease(current: Release, released: Release): string
     `run \`npm version ${next} --no-git-tag-version && npm run generate\`, ` +
     'or, to make a release, update lastRelease in test/tidy/release-rules.ts';
   if (current.version === released.version) {
-    return (['protocolVersion', 'latestDefaults', 'numericsVersion'] as const)
+    return (['protocolVersion', 'numericsVersion'] as const)
       .filter((name) => current[name] !== released[name])
       .map((name) => `${name} is ${current[name]}, but release ${released.version} has ${released[name]}; ${remedy}`);
   }

@@ -308,10 +308,6 @@ spec:
                   type: string
                   description: Digest of the fields that are immutable while the sweep runs.
                   maxLength: 65536
-                defaults:
-                  type: integer
-                  format: int64
-                  description: Version of the default settings for all trials, unless the job sets its own.
                 tried:
                   type: string
                   description: Evaluated or failed trials out of the planned trials, such as 5/12.

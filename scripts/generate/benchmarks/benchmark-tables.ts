@@ -43,7 +43,7 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
     (one.plannedSeconds / one.seconds).toFixed(2),
   ]),
   copies: each<CopiesResult>(['per clip', 'CPU time in extraction', 'in a LoRA epoch', 'stored'], (one) => [
-    one.defaults < 6 ? 'originals (`defaults: 5`)' : 'compact copies',
+    one.readsCopies ? 'compact copies' : 'originals',
     ...[one.passSeconds, one.epochSeconds].map((time) => `${Math.round(1000 * time)} ms`),
     `${Math.round(one.storedBytes / 1000)} kB`,
   ]),

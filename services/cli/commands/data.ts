@@ -123,12 +123,12 @@ async function preparedOrStandIn(
     return { prepared: await prepareFile(world, job, { set, indexed }), warnings: [] };
   } catch (thrown) {
     if (!(thrown instanceof ThawError) || thrown.code === 'DataInvalid') throw thrown;
-    const { task, defaults, data, model } = spec;
+    const { task, data, model } = spec;
     const { frames, framesPerSecond, sampling, segments, windows } =
       (model.input as Readonly<Record<string, unknown>>) ?? {};
     const input = { frames, framesPerSecond, sampling, segments, windows, size: standInSize };
     const standIn = { source: 'builtin:mobilenetV2', weights: { none: {} }, input };
-    const jobText = JSON.stringify({ task, defaults, model: standIn, data });
+    const jobText = JSON.stringify({ task, model: standIn, data });
     const warning = `the clips were checked without the model's settings, because the job cannot start: ${thrown.message}`;
     return { prepared: await prepareFile(world, job, { jobText, indexed }), warnings: [warning] };
   }

@@ -104,7 +104,7 @@ test('thaw init chooses full fine-tuning for NER only if the dataset is large en
   assert.equal(parse(await read('few.yaml')).train, undefined);
 });
 
-for (const field of ['model.adapters.rank=4', 'train.schedule.stages=[{name: a, epochs: 1}]', 'defaults=2']) {
+for (const field of ['model.adapters.rank=4', 'train.schedule.stages=[{name: a, epochs: 1}]']) {
   test(`thaw init adds no training schedule of its own if the user passes --set ${field}`, async (context) => {
     const { world, read } = await aFolder(context, { 'many.csv': reviews(2600) });
     await initJob(world, 'many.csv', { set: [field] });

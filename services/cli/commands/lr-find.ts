@@ -47,8 +47,7 @@ export function lrFindCommand(world: World): Command {
 }
 
 async function findRate(world: World, job: string, { from, to, steps }: RateRange): Promise<RangeTestResult> {
-  // The test uses the batch size that the job has once it sets the suggested rate.
-  const prepared = await prepareFile(world, job, { keepsDigests: false, overrides: { assumesOptimizer: true } });
+  const prepared = await prepareFile(world, job, { keepsDigests: false });
   requireLocalData(job, prepared, 'the range test runs');
   const stage = prepared.job.stages[0] as ResolvedStage;
   if (isRecipeHead(prepared.job.stages, 0) && !['sgd', 'momentum'].includes(stage.optimizer.kind))

@@ -20,7 +20,6 @@ import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
-import { optionsOf } from '@thaw/job/rules/option-rules.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { Chunker, Modality, ResolvedSamples, TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
 import { type HeldOutQuestion, questionsMax } from '@thaw/tasks/modalities/texts/held-out-questions.ts';
@@ -107,8 +106,7 @@ export async function openChunkerFor(
     classes: data.manifest.classes,
     areParts: data.areParts === true,
     arePairs: data.arePairs,
-    mayBucket: optionsOf(spec).mayBucket === true,
-    mayJoinIdentifiers: optionsOf(spec).hasNerConventions === true,
+    mayBucket: true,
     encoding: spec.data.encoding,
     dataRules,
     some: (most) => sampleTrainingSet(data.manifest, readerOf(data), most),

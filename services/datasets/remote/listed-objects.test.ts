@@ -70,22 +70,18 @@ test('an ETag matches its stamp with or without quotes and W/, and stored stamps
   }
 });
 
-test('copies in a bucket are reported, and share a split from defaults 5 on', async (context) => {
+test('copies in a bucket are reported, and share a split', async (context) => {
   const copies = Object.fromEntries(names.map((name) => [name.replace('.', ' (1).'), name]));
   const objects = { ...texts, ...copies, 'clap/stray.txt': 'wave/1.txt' };
-  const open = async (quirks: BucketQuirks, changes = {}) =>
-    bucketJob(context, await smallBucket(context, objects, objects, quirks), changes);
+  const open = async (quirks: BucketQuirks) => bucketJob(context, await smallBucket(context, objects, objects, quirks));
   const { spec, options, index } = await open({ listedEtag: (etag) => etag.replaceAll('"', '') });
   const current = await index();
   for (const ids of idsBySplit(current)) for (const id of ids) assert.ok(ids.includes(copies[id] ?? id), id);
   assert.match(current.warnings.join(), /more than one class.*stray/);
   assert.equal((await checkData(spec, options, () => {})).copies.length, 21);
 
-  const earlier = await (await open({}, { defaults: 4 })).index();
   const withoutDigests = await (await open({ listedEtag: () => `"${'0'.repeat(32)}-1"` })).index();
-  assert.match(earlier.warnings.join(), /across splits/);
   assert.doesNotMatch(withoutDigests.warnings.join(), /duplicated/);
-  assert.deepEqual(idsBySplit(earlier), idsBySplit(withoutDigests));
 });
 
 test('archived objects stay in the manifest, and count against the limit unless they are restored', async (context) => {

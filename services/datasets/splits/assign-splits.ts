@@ -31,12 +31,12 @@ export interface AssignedSplits {
   readonly warnings: readonly string[];
 }
 
-export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'poolsClasses' | 'heldOutMax'> & DuplicateOptions;
+export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'heldOutMax'> & DuplicateOptions;
 
 /** Splits the samples. Throws DataInvalid if the requested folds are impossible. */
 export function assignSplits(
   listed: SampleList,
-  { split, of, labels = 'classes', dataRules, duplicates, poolsClasses, heldOutMax }: SplitOptions,
+  { split, of, labels = 'classes', dataRules, duplicates, heldOutMax }: SplitOptions,
 ): AssignedSplits {
   const rules = labelRules(labels);
   const groups = inferredGroups(listed, { split, of, dataRules });
@@ -49,7 +49,6 @@ export function assignSplits(
       labels,
       dataRules,
       duplicates,
-      poolsClasses,
       heldOutMax,
     });
     const { sets, warnings } =
@@ -63,7 +62,7 @@ export function assignSplits(
   }
   const hasClasses = rules.stored === 'class';
   const { fold } = split;
-  const fractions = boundedFractions({ ...split, poolsClasses, heldOutMax }, listed.length);
+  const fractions = boundedFractions({ ...split, heldOutMax }, listed.length);
   const method = fold
     ? 'cross-validation folds, by hash'
     : `${splitNames.map((set) => `${fractionText(fractions[set])} ${set}`).join(', ')}, by hash`;
@@ -77,11 +76,7 @@ export function assignSplits(
   const mayLack = rules.stored === 'classSet';
   const divide = (samples: Column<SplitSample>): SplitName[] =>
     fold
-      ? splitByFold(
-          groupedForFolds(samples, { fold, mayLack }, duplicates),
-          { ...split, fold, mayLack, poolsClasses },
-          dataRules,
-        )
+      ? splitByFold(groupedForFolds(samples, { fold, mayLack }, duplicates), { ...split, fold, mayLack }, dataRules)
       : splitWithDuplicates(samples, fractions, { dataRules, duplicates });
   if (groups) {
     const whole = stratified(regrouped(listed, groups));
@@ -141,8 +136,7 @@ const takenFrom = {
   },
 } as const;
 
-interface MissingSplitOptions
-  extends Pick<SplitOptions, 'split' | 'dataRules' | 'duplicates' | 'poolsClasses' | 'heldOutMax'> {
+interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'dataRules' | 'duplicates' | 'heldOutMax'> {
   readonly groups: LikelyGroups | null;
   readonly labels: LabelKind;
 }
@@ -151,7 +145,7 @@ interface MissingSplitOptions
 function withMissingSplit(
   listed: SampleList,
   given: readonly SplitName[],
-  { split, groups, labels, dataRules, duplicates, poolsClasses, heldOutMax }: MissingSplitOptions,
+  { split, groups, labels, dataRules, duplicates, heldOutMax }: MissingSplitOptions,
 ): Pick<AssignedSplits, 'sets' | 'notes'> {
   const missing = splitNames.filter((set) => !given.includes(set));
   const [set] = missing;
@@ -167,10 +161,7 @@ function withMissingSplit(
   const shares = { train: 0, validation: 0, test: 0, [from]: 1 - share, [set]: share };
   const isStable = split.kind === 'hash' ? split.isStable : undefined;
   // The samples of a given validation set never train, so its halves have no limit.
-  const fractions = boundedFractions(
-    { ...shares, poolsClasses, isStable, ...(from === 'train' && { heldOutMax }) },
-    part.length,
-  );
+  const fractions = boundedFractions({ ...shares, isStable, ...(from === 'train' && { heldOutMax }) }, part.length);
   const newSplits = splitWithDuplicates(part, fractions, { dataRules, duplicates });
   const sets = [...given];
   for (const [i, index] of indices.entries()) sets[index] = newSplits[i] as SplitName;

@@ -23,7 +23,7 @@ export interface Folds {
  */
 export function splitByFold(
   samples: Column<SplitSample>,
-  { train, validation, poolsClasses, ...folds }: Folds & Omit<Fractions, 'test'>,
+  { train, validation, ...folds }: Folds & Omit<Fractions, 'test'>,
   dataRules?: EarlierRules,
 ): SplitName[] {
   const units = unitsOf(samples);
@@ -34,7 +34,7 @@ export function splitByFold(
   const sets: SplitName[] = Array.from(units.ofSamples, () => 'test');
   const others = [...sets.keys()].filter((index) => foldOfUnit[units.ofSamples[index] as number] !== number);
   const remainingSamples = others.map((index) => samples.at(index) as SplitSample);
-  const remainingSplits = splitSamples(remainingSamples, { train, validation, test: 0, poolsClasses }, dataRules);
+  const remainingSplits = splitSamples(remainingSamples, { train, validation, test: 0 }, dataRules);
   for (const [i, index] of others.entries()) sets[index] = remainingSplits[i] as SplitName;
   return sets;
 }

@@ -72,6 +72,5 @@ test('identical texts in a CSV file are assigned to the same split by default', 
   };
   const earlier = await index([], 4);
   assert.ok(earlier.distinct > 60);
-  assert.deepEqual(await index(['defaults=1']), earlier);
   assert.equal((await index([])).distinct, 60);
 });

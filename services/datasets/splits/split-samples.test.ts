@@ -147,13 +147,10 @@ test('hash-based splitting assigns a sample by its group name, or by its ID if i
   );
 });
 
-test('only earlier defaults fill a far too small test set from the one common class', () => {
-  const tested = (singles: number, poolsClasses?: true): number => {
-    const samples = Array.from({ length: 8 + singles }, (_, i) => ({ id: `${i}`, label: i < 8 ? 'usual' : `${i}` }));
-    return splitSamples(samples, { train: 6, validation: 1, test: 1, poolsClasses }).filter((set) => set === 'test')
-      .length;
-  };
-  assert.deepEqual([tested(8, true), tested(9, true), tested(9)], [1, 2, 1]);
+test('a far too small test set is not filled from the one common class', () => {
+  const samples = Array.from({ length: 17 }, (_, i) => ({ id: `${i}`, label: i < 8 ? 'usual' : `${i}` }));
+  const sets = splitSamples(samples, { train: 6, validation: 1, test: 1 });
+  assert.equal(sets.filter((set) => set === 'test').length, 1);
 });
 
 /** How many samples of each class a split gets, of classes with so many samples. */

@@ -21,8 +21,6 @@ export interface Fractions {
    * before samples were added has never seen a sample of the later test set.
    */
   readonly isStable?: true | undefined;
-  /** Set if common classes get no more held-out samples than rare ones, as with `spec.defaults: 5` and earlier. */
-  readonly poolsClasses?: true | undefined;
   /** Maximum size of the validation set and of the test set. Only a group or class that a split needs can exceed it. */
   readonly heldOutMax?: number | undefined;
 }
@@ -116,8 +114,7 @@ function splitAcrossClasses(
   stratified: readonly SplitName[],
 ): SplitName[] {
   const splits = splitNames.filter((set) => fractions[set] > 0).length;
-  const isRare = (units: readonly number[]) =>
-    fractions.poolsClasses || new Set(units.map((unit) => stratified[unit])).size < splits;
+  const isRare = (units: readonly number[]) => new Set(units.map((unit) => stratified[unit])).size < splits;
   const rare = [...groupBy(order, (unit) => labels[unit]).values()].filter(isRare);
   const queue = roundRobin(rare.map((units) => units.slice(0, -1)));
   const sets = [...stratified];

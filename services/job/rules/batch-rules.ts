@@ -43,7 +43,6 @@ export const batchRules: readonly Rule<Batch, BatchFacts>[] = [
   },
   {
     name: 'small-dataset',
-    since: 2,
     when: 'a preset for classification, regression or NER',
     sets: 'a micro-batch that gives an epoch 10 steps, or 100 with `fine-tuning-stage`',
     why: 'Early stopping needs progress in every epoch.',
@@ -59,16 +58,10 @@ export const batchRules: readonly Rule<Batch, BatchFacts>[] = [
   },
   {
     name: 'more-shards',
-    since: 4,
     when: '20,000, 80,000 or 320,000 training samples, except for dense prediction, a head with `flatten`, and language models without adapters',
     sets: '16, 32 or 64 shards',
     why: 'Each GPU needs a shard.',
-    yieldsTo: [
-      { field: 'train.microBatch', until: 5 },
-      { field: 'train.ema' },
-      { field: 'train.optimizer', until: 4 },
-      { field: 'train.schedule.stages', until: 4 },
-    ],
+    yieldsTo: ['train.ema'],
     apply(batch, { spec, labels }) {
       if (!labels || spec.data.shards !== undefined || !suitsMoreShards(spec)) return batch;
       // Micro-batches never shrink in return, because each costs the host a fixed time: one GPU must not get slower.

@@ -14,12 +14,11 @@ function stagesOf(clips: number, classes: number, ...set: string[]) {
 }
 
 for (const [clips, classes, field, limit] of [
-  [230_000, 400, 'defaults=7', { train: 20_000, validation: 4000 }],
-  [230_000, 700, 'defaults=7', { train: 35_000, validation: 7000 }],
+  [230_000, 400, 'task=videoClassification', { train: 20_000, validation: 4000 }],
+  [230_000, 700, 'task=videoClassification', { train: 35_000, validation: 7000 }],
   [40_000, 10, 'task=videoTagging', { train: 20_000, validation: 4000 }],
-  [39_999, 10, 'defaults=7', undefined],
-  [60_000, 700, 'defaults=7', undefined],
-  [230_000, 400, 'defaults=6', undefined],
+  [39_999, 10, 'task=videoClassification', undefined],
+  [60_000, 700, 'task=videoClassification', undefined],
   [230_000, 400, 'task=imageClassification', undefined],
   [2100, 10, 'train.schedule.headSamples=700', { train: 700, validation: 1000 }],
   [230_000, 400, 'train.schedule.headSamples=230000', undefined],
@@ -52,7 +51,7 @@ it("the LoRA stage's metric stays the job's", () => {
   assert.equal(selectionMetric(specOf(), stagesOf(230_000, 400)), 'accuracy');
 });
 
-for (const field of ['defaults=6', 'task=imageClassification', 'train.schedule.preset=linear-probe']) {
+for (const field of ['task=imageClassification', 'train.schedule.preset=linear-probe']) {
   it(`headSamples is refused with ${field}`, () => {
     assert.throws(() => specOf('train.schedule.headSamples=700', field), {
       code: 'JobInvalid',

@@ -2,13 +2,12 @@
 // stage trains the head on all clips if LoRA is rolled back (ADR 50).
 
 import type { Problem } from '@thaw/common/schema/problem.ts';
-import type { ResolvedStage, SampleLimit } from '@thaw/schedule/resolved-stage.ts';
+import type { SampleLimit } from '@thaw/schedule/resolved-stage.ts';
 import { baseShards } from '../schema/data.ts';
 import type { JobSpec } from '../schema/job.ts';
-import { hasClips } from './input-rules.ts';
-import { hasLoraPreset } from './lora-preset.ts';
-import { isInVersion } from './rule.ts';
-import { type ScheduleFacts, type StageRule, usesSgd } from './stage-draft.ts';
+import { hasVideoLora } from './lora-preset.ts';
+import type { RuleText } from './rule.ts';
+import type { ScheduleFacts } from './stage-draft.ts';
 
 const trainClipsMin = 20_000;
 const clipsPerClass = 50;
@@ -18,27 +17,11 @@ const trainClipsPerValidationClip = 5;
 /** Early stopping on fewer clips is too noisy. */
 const validationClipsMin = 1000;
 
-export const boundedHead: StageRule = {
+export const boundedHead: RuleText = {
   name: 'bounded-head',
-  since: 7,
   when: 'a video job with `lp-lora` has 40,000 training clips or more, and 100 per class',
   sets: `a head stage on a stratified part: 20,000 training clips or ${clipsPerClass} per class, and a fifth as many for validation. If LoRA is rolled back, the stage \`full-head\` continues the head on all clips`,
   why: 'LoRA trains the head on all clips anyway.',
-  apply(draft, facts) {
-    const [[head, lora], sampleLimit] = [draft.stages, headLimit(facts)];
-    if (!head || !lora || !sampleLimit) return draft;
-    // As in `probe-rate`, longer epochs take smaller steps.
-    const rateFactor = Math.sqrt(sampleLimit.train / facts.trainSamples);
-    const fullHead: ResolvedStage = {
-      ...head,
-      name: 'full-head',
-      ...(!usesSgd(facts) && { learningRate: Number((head.learningRate * rateFactor).toPrecision(2)) }),
-      optimizerState: 'reset',
-      onEnter: 'restoreBest',
-      isFallback: true,
-    };
-    return { stages: [{ ...head, sampleLimit }, lora, fullHead] };
-  },
 };
 
 /** The facts with the size of the first stage's training set. The shards stay those of the whole dataset. */
@@ -49,21 +32,18 @@ export function withHeadSamples(facts: ScheduleFacts): ScheduleFacts {
   return { ...facts, trainSamples, stepsPerEpoch };
 }
 
-function headLimit({ spec, labels, trainSamples }: ScheduleFacts): SampleLimit | null {
-  if (!mayBoundHead(spec)) return null;
+/** Null if the head stage trains on all clips. */
+export function headLimit({ spec, labels, trainSamples }: ScheduleFacts): SampleLimit | null {
+  if (!hasVideoLora(spec)) return null;
   const given = spec.train.schedule?.headSamples;
   const train = given ?? Math.max(trainClipsMin, clipsPerClass * (labels?.names.length ?? 0));
   if (given === undefined ? train > partShareMax * trainSamples : train >= trainSamples) return null;
   return { train, validation: Math.max(validationClipsMin, Math.ceil(train / trainClipsPerValidationClip)) };
 }
 
-function mayBoundHead(spec: JobSpec): boolean {
-  return hasClips(spec) && hasLoraPreset(spec) && isInVersion(boundedHead, spec);
-}
-
 export function headSamplesProblems(spec: JobSpec): Problem[] {
   const given = spec.train.schedule?.headSamples;
-  if (given === undefined || mayBoundHead(spec)) return [];
-  const message = `found ${given}, which needs a video job with preset: lp-lora, and defaults: ${boundedHead.since} or later`;
+  if (given === undefined || hasVideoLora(spec)) return [];
+  const message = `found ${given}, which needs a video job with preset: lp-lora`;
   return [{ path: ['spec', 'train', 'schedule', 'headSamples'], message }];
 }

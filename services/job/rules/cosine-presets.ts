@@ -2,10 +2,14 @@
 // learning rate decays, so these stages do not stop early. A stage that trains until a plateau may precede them.
 
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
+import type { z } from 'zod';
 import { baseShards } from '../schema/data.ts';
 import type { JobSpec } from '../schema/job.ts';
-import { defaultEpochs, defaultPreset, type Schedule, scheduleSchema } from '../schema/train.ts';
-import type { Preset, StageInput } from './presets.ts';
+import type { stageSchema } from '../schema/stage.ts';
+import { defaultEpochs, defaultPreset, type Preset, type Schedule, scheduleSchema } from '../schema/train.ts';
+import { headLayers } from './stage-draft.ts';
+
+type StageInput = z.input<typeof stageSchema>;
 
 export interface StagePlan extends Pick<StageInput, 'name' | 'trainable' | 'batchNorm' | 'onEnter' | 'onWorse'> {
   /** The peak learning rate, as a multiple of the optimizer's. */
@@ -18,8 +22,6 @@ export interface StagePlan extends Pick<StageInput, 'name' | 'trainable' | 'batc
 }
 
 export type Presets = Partial<Record<Preset, readonly StagePlan[]>>;
-
-export const headLayers = 'head/**';
 
 export const unfreezing = (name: string, layers: string, rateFactor: number): StagePlan => ({
   name,

@@ -3,8 +3,9 @@
 import { normalizedConvolutions, pyramidDecoder } from '@thaw/tasks/objectives/convolutional-head.ts';
 import type { JobSpec } from '../schema/job.ts';
 import type { Presets, StagePlan } from './cosine-presets.ts';
-import { cosineSchedule, headLayers, newHeadPresets, unfreezing } from './cosine-presets.ts';
+import { cosineSchedule, newHeadPresets, unfreezing } from './cosine-presets.ts';
 import type { Rule, RuleContext } from './rule.ts';
+import { headLayers } from './stage-draft.ts';
 
 interface DenseFacts extends RuleContext {
   readonly spec: JobSpec;
@@ -38,7 +39,6 @@ export const denseRules: readonly Rule<JobSpec, DenseFacts>[] = [
   },
   {
     name: 'detection-head',
-    since: 2,
     when: 'object detection with another model',
     sets: 'a head with batch normalization, the loss `qualityBoxes`, cosine stages and selection by mAP',
     why: 'Boxes become precise only as the learning rate decays.',
@@ -46,26 +46,20 @@ export const denseRules: readonly Rule<JobSpec, DenseFacts>[] = [
   },
   {
     name: 'feature-pyramid',
-    since: 3,
     when: 'semantic segmentation',
     sets: 'a feature pyramid, the loss `crossEntropyDice` and cosine stages',
     why: 'The last feature map is too coarse. The cache grows about sevenfold.',
-    apply: (spec, { trainSamples }) => withPyramid(spec, trainSamples, { wantedSteps: 250, epochRange: [10, 60] }),
+    apply: (spec, { trainSamples }) => withPyramid(spec, trainSamples),
   },
   {
     name: 'pyramid-plateau',
-    since: 4,
     when: 'the job has a feature pyramid',
     sets: 'a head stage that ends when mean IoU stops improving, and then the stage `head-decay`',
     why: 'Datasets need very different numbers of epochs.',
-    yieldsTo: [{ field: 'train.schedule.epochs' }],
+    yieldsTo: ['train.schedule.epochs'],
     apply(draft, { spec, trainSamples }) {
-      if (spec.task !== 'semanticSegmentation') return draft;
-      return withPyramid(spec, trainSamples, {
-        plateauMetric: spec.output.metric ?? 'meanIou',
-        wantedSteps: 150,
-        epochRange: [3, 30],
-      });
+      const schedule = hasPyramid(spec) && pyramidSchedule(spec, trainSamples, spec.output.metric ?? 'meanIou');
+      return schedule ? { ...draft, train: { ...draft.train, schedule } } : draft;
     },
   },
 ];
@@ -82,28 +76,29 @@ function withDetection(spec: JobSpec, facts: DenseFacts): JobSpec {
   return { ...spec, model, output, train: { ...spec.train, loss, schedule } };
 }
 
-/**
- * A job with its own head or cut is unchanged unless that head has a feature pyramid. So is a job with another schedule,
- * which might leave the pyramid's batch normalization frozen.
- */
-function withPyramid(
-  spec: JobSpec,
-  trainSamples: number,
-  length: Pick<StagePlan, 'wantedSteps' | 'epochRange' | 'plateauMetric'>,
-): JobSpec {
+/** A job with its own head or cut gets no feature pyramid, unless that head has one. */
+function hasPyramid({ task, model }: JobSpec): boolean {
+  if (task !== 'semanticSegmentation') return false;
+  return model.head ? model.head.some((layer) => layer.featurePyramid) : model.cut === undefined;
+}
+
+/** A job with another schedule is unchanged, because it might leave the pyramid's batch normalization frozen. */
+function withPyramid(spec: JobSpec, trainSamples: number): JobSpec {
   const { model, train, output } = spec;
-  const hasPyramid = model.head ? model.head.some((layer) => layer.featurePyramid) : model.cut === undefined;
-  if (spec.task !== 'semanticSegmentation' || !hasPyramid) return spec;
-  const schedule = cosineSchedule(
-    spec,
-    newHeadPresets({ rateFactor: train.optimizer ? 1 : 30, ...length }),
-    trainSamples,
-  );
+  if (!hasPyramid(spec)) return spec;
+  const schedule = pyramidSchedule(spec, trainSamples);
   if (!schedule && !model.head) return spec;
+  // Without a number of epochs, `pyramid-plateau` sets the stages.
+  const hasFixedLength = schedule && train.schedule?.epochs !== undefined;
   return {
     ...spec,
     model: { ...model, head: model.head ?? [...pyramidDecoder] },
-    train: { ...train, loss: train.loss ?? { crossEntropyDice: {} }, schedule: schedule ?? train.schedule },
+    train: { ...train, loss: train.loss ?? { crossEntropyDice: {} }, ...(hasFixedLength && { schedule }) },
     output: schedule ? { ...output, metric: output.metric ?? 'meanIou' } : output,
   };
+}
+
+function pyramidSchedule(spec: JobSpec, trainSamples: number, plateauMetric?: string) {
+  const head = { rateFactor: spec.train.optimizer ? 1 : 30, wantedSteps: 150, epochRange: [3, 30] } as const;
+  return cosineSchedule(spec, newHeadPresets({ ...head, ...(plateauMetric && { plateauMetric }) }), trainSamples);
 }

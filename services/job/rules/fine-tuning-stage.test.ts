@@ -15,7 +15,6 @@ test('by default, backbone fine-tuning requires 100 training samples for NER and
   assert.deepEqual(sizes('tokenClassification', 'full'), [100, 1999, 2000]);
   assert.deepEqual(sizes('textClassification', 'last-blocks'), [2000]);
   assert.deepEqual(sizes('textClassification', 'full'), []);
-  assert.deepEqual(sizes('tokenClassification', 'full', { defaults: 3 }), [], 'runs of 0.3.0 keep their stages');
   assert.deepEqual(sizes('tokenClassification', 'full', { model: { source: 'hf:a/b', adapters: {} } }), []);
 });
 

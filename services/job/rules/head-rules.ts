@@ -37,7 +37,6 @@ export const headRules: readonly Rule<Head, HeadFacts>[] = [
   },
   {
     name: 'searched-head',
-    since: 5,
     when: '`head-search` applies, or the job sets `model.pooling`',
     sets: "the chosen pooling and a linear probe; from 2,000 training clips on, also V-JEPA 2's attentive pooling",
     why: 'Attention needs more data than a probe.',

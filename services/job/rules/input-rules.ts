@@ -47,7 +47,6 @@ interface FrameFacts extends RuleContext {
 export const frameRules: readonly Rule<JobSpec, FrameFacts>[] = [
   {
     name: 'undistorted-frames',
-    since: 6,
     when: 'the model is X-CLIP',
     sets: '`resize: crop`',
     why: 'It is less accurate on squashed frames.',
@@ -55,7 +54,6 @@ export const frameRules: readonly Rule<JobSpec, FrameFacts>[] = [
   },
   {
     name: 'whole-frames',
-    since: 5,
     when: 'video classification and tagging, without test crops',
     sets: '`resize: squash`',
     why: 'A center crop can miss the action.',
@@ -64,11 +62,10 @@ export const frameRules: readonly Rule<JobSpec, FrameFacts>[] = [
   },
   {
     name: 'large-input',
-    since: 5,
     when: 'V-JEPA 2 has 20,000 training clips or more',
     sets: '224 x 224 pixels',
     why: 'Accuracy grows with the resolution.',
-    yieldsTo: [{ field: 'repeat' }],
+    yieldsTo: ['repeat'],
     apply(spec, { isTrained, largeDatasetSize: size, trainClips }) {
       const given: ClipInput = spec.model.input ?? {};
       const isOpen = !isTrained && (given.size ?? given.height ?? given.width) === undefined;
@@ -85,7 +82,6 @@ interface SamplingFacts extends RuleContext {
 export const samplingRules: readonly Rule<JobSpec, SamplingFacts>[] = [
   {
     name: 'whole-video',
-    since: 4,
     when: 'video classification and tagging',
     sets: 'up to four segments across the video, and denser sampling of short clips',
     why: 'One clip in the middle can miss the action.',

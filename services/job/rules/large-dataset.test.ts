@@ -61,7 +61,8 @@ for (const setting of [
   'task=languageModeling',
 ]) {
   test(`default hyperparameters are not scaled up for a large dataset if the job sets ${setting}`, () => {
-    assert.deepEqual(resolved(200_000, [setting]), resolved(200_000, [setting, 'defaults=3']));
+    assert.deepEqual(resolved(200_000, [setting]), resolved(200_000, [setting, 'data.shards=8']));
+    assert.equal(resolved(200_000, [setting]).data.shards, 8);
   });
 }
 
@@ -80,18 +81,15 @@ test('adapters keep a default learning rate of 0.001 on large datasets, except i
     [19_999, 20_000, 320_000].map((samples) => resolved(samples, [adapters, ...set], {}, 1e-3).stages[0]?.learningRate);
   assert.deepEqual(ratesOf(), [1e-3, 1e-3, 1e-3]);
   assert.deepEqual(ratesOf('train.localSteps=64'), [1e-3, 6e-4, 3e-4]);
-  assert.deepEqual(ratesOf('defaults=4'), [1e-3, 6e-4, 3e-4]);
-  assert.equal(resolved(200_000, [adapters, 'defaults=4']).stages[0]?.localSteps, 64);
 });
 
 test('a large dataset gets the same default shard count whatever the number of local steps between syncs', () => {
   const roundsOf = (...set: string[]) => {
     const { data, stages } = resolved(200_000, [lastBlocks, ...set]);
-    return [data.shards, stages[1]?.localSteps, stages[1]?.normalizesRounds];
+    return [data.shards, stages[1]?.localSteps];
   };
-  assert.deepEqual(roundsOf('train.localSteps=1'), [32, undefined, undefined]);
-  assert.deepEqual(roundsOf('train.localSteps=4'), [32, 4, true]);
-  assert.deepEqual(roundsOf('train.localSteps=4', 'defaults=3'), [8, 4, undefined]);
+  assert.deepEqual(roundsOf('train.localSteps=1'), [32, undefined]);
+  assert.deepEqual(roundsOf('train.localSteps=4'), [32, 4]);
 });
 
 const written = (fields: string) =>
@@ -111,22 +109,15 @@ for (const [setting, head, unfrozen] of [
     const { data, stages } = resolved(200_000, setting);
     const values = stages.map((stage) => [stage.microBatch, stage.learningRate, stage.warmupSteps, stage.localSteps]);
     assert.deepEqual([data.shards, ...values.slice(0, 2)], [32, head, unfrozen]);
-    assert.deepEqual(resolved(200_000, [...setting, 'defaults=4']).data.shards, 8);
   });
 }
 
-test('train.microBatch sets every stage, and keeps the shards from defaults 6 on', () => {
-  for (const [defaults, shards] of [
-    [5, 8],
-    [6, 32],
-  ]) {
-    const { data, stages } = resolved(200_000, [lastBlocks, 'train.microBatch=4', `defaults=${defaults}`]);
-    assert.deepEqual([data.shards, ...stages.map(({ microBatch }) => microBatch)], [shards, 4, 4, 4]);
-  }
+test('train.microBatch sets every stage, and keeps the shards', () => {
+  const { data, stages } = resolved(200_000, [lastBlocks, 'train.microBatch=4']);
+  assert.deepEqual([data.shards, ...stages.map(({ microBatch }) => microBatch)], [32, 4, 4, 4]);
 });
 
-test('rounds are shorter with smaller micro-batches from defaults 6 on', () => {
+test('rounds are shorter with smaller micro-batches', () => {
   const roundsOf = (size: number) => resolved(200_000, [lastBlocks, `train.microBatch=${size}`]).stages[1]?.localSteps;
   assert.deepEqual([2, 3, 8].map(roundsOf), [8, 8, 32]);
-  assert.equal(resolved(200_000, [lastBlocks, 'defaults=5']).stages[1]?.localSteps, 64);
 });

@@ -9,9 +9,15 @@ import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { StageFacts } from '../job-facts.ts';
 import { trainSizeOf } from '../job-facts.ts';
 import type { JobSpec } from '../schema/job.ts';
-import { presetOf } from '../schema/train.ts';
-import { optionsOf } from './option-rules.ts';
-import type { Preset } from './presets.ts';
+import { type Preset, presetOf } from '../schema/train.ts';
+import type { RuleText } from './rule.ts';
+
+export const headFirstRule: RuleText = {
+  name: 'head-first',
+  when: 'a preset starts with the head alone',
+  sets: 'mean pooling in text encoders, and enables the rules for the probe',
+  why: 'A frozen [CLS] token is a weak feature.',
+};
 
 /** The presets that first train the head alone until it stops improving. */
 const headFirst: readonly (Preset | undefined)[] = ['linear-probe', 'last-blocks', 'lp-ft', 'auto'];
@@ -20,7 +26,7 @@ export function trainsHeadFirst(spec: JobSpec): boolean {
   const { model, train, task } = spec;
   const preset = presetOf(train.schedule);
   if (preset === 'lp-lora') return true;
-  if (!optionsOf(spec).mayProbe || model.adapters || objectiveOf(task).predictions.isGenerative) return false;
+  if (model.adapters || objectiveOf(task).predictions.isGenerative) return false;
   return headFirst.includes(preset);
 }
 

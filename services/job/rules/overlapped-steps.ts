@@ -4,9 +4,8 @@
 import type { StageFacts } from '../job-facts.ts';
 import { trainSizeOf } from '../job-facts.ts';
 import { baseShards, defaultShards } from '../schema/data.ts';
-import { hasClips } from './input-rules.ts';
-import { hasLoraPreset, loraMicroBatch, type MicroBatchFacts } from './lora-preset.ts';
-import { isInVersion, type Rule, type RuleContext } from './rule.ts';
+import { hasVideoLora, loraMicroBatch, type MicroBatchFacts } from './lora-preset.ts';
+import type { Rule, RuleContext } from './rule.ts';
 import type { ScheduleFacts } from './stage-draft.ts';
 
 const shardFactor = 4;
@@ -19,11 +18,10 @@ export const videoShards: Rule<
   RuleContext & StageFacts & Pick<ScheduleFacts, 'spec'>
 > = {
   name: 'video-shards',
-  since: 7,
   when: `\`more-shards\` applies to a video job with \`lp-lora\` and micro-batches of ${microBatch} clips`,
   sets: `${shardFactor} times as many shards, and overlapped steps instead of local steps, at a rate that falls with the square root of the batch size from ${fullRateBatchMax} on. From ${2 * defaultShards} shards on, \`data.shards\` has that effect too`,
   why: 'GPUs then do not wait for the all-reduce, and more numbers of them divide the work evenly.',
-  yieldsTo: [{ field: 'train.localSteps' }],
+  yieldsTo: ['train.localSteps'],
   apply: (batch, facts) =>
     batch.shards > baseShards(facts.spec.data) &&
     overlapsSteps({ ...facts, ...batch, trainSamples: trainSizeOf(facts.labels) })
@@ -42,9 +40,8 @@ interface OverlapFacts extends MicroBatchFacts {
 
 export function overlapsSteps(facts: OverlapFacts): boolean {
   const { spec, shards } = facts;
-  const isVideoLora = hasClips(spec) && hasLoraPreset(spec) && isInVersion(videoShards, spec);
   const isOpen = spec.train.localSteps === undefined && loraMicroBatch(facts) <= microBatch;
-  return isVideoLora && isOpen && shards >= 2 * defaultShards;
+  return hasVideoLora(spec) && isOpen && shards >= 2 * defaultShards;
 }
 
 /** The shards that determine a head's batch size, which `video-shards` leaves as it is. */

@@ -5,7 +5,9 @@ import { test } from 'node:test';
 import { globPattern } from '@thaw/common/text/glob.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
-import { type Preset, presetStages } from './presets.ts';
+import { parseJobFile } from '../parse.ts';
+import { resolveStages } from '../resolve.ts';
+import type { Preset } from '../schema/train.ts';
 
 const presets = ['linear-probe', 'last-blocks', 'lp-ft', 'ulmfit', 'fastai', 'full', 'auto'] as const;
 const golden = path.join(import.meta.dirname, 'presets.golden.json');
@@ -85,43 +87,49 @@ test('for a model with a head, every preset trains the head in every stage', () 
   }
 });
 
+const [images, texts] = ['imageClassification', 'languageModeling'];
+const adapters = 'model.adapters.rank=2';
+
+function stagesFor(task: string, preset: Preset, set: readonly string[] = [], blocks = 6): readonly ResolvedStage[] {
+  const text = JSON.stringify({ task, model: 'hf:a/b', data: 'file:data', train: { schedule: { preset } } });
+  return resolveStages(parseJobFile(text, 'job.yaml', set).job.spec, { blocks });
+}
+
 test('with adapters configured, presets train the adapters instead of backbone blocks', () => {
-  const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: true, hasAdapters: true };
-  const trained = (preset: Preset, hasHead = true) =>
-    presetStages(preset, { ...options, hasHead }).map(({ trainable }) => trainable.join(' '));
-  assert.deepEqual(trained('linear-probe'), ['head/** adapters']);
-  assert.deepEqual(trained('lp-ft'), ['head/**', 'head/** adapters']);
-  assert.deepEqual(trained('lp-ft', false), ['adapters']);
-  assert.deepEqual(trained('full', false), ['adapters']);
-  for (const preset of ['linear-probe', 'lp-ft', 'full'] as const) {
-    for (const hasHead of [true, false])
-      assert.equal(presetStages(preset, { ...options, hasHead }).at(-1)?.learningRate ?? 1e-3, 1e-3);
+  const trained = (task: string, preset: Preset) =>
+    stagesFor(task, preset, [adapters]).map(({ name, select }) => `${name}: ${select.join(' ')}`);
+  assert.deepEqual(trained(images, 'linear-probe'), ['adapters: head/** adapters']);
+  assert.deepEqual(trained(images, 'lp-ft'), ['head: head/**', 'adapters: head/** adapters']);
+  assert.deepEqual(trained(texts, 'lp-ft'), ['adapters: adapters']);
+  assert.deepEqual(trained(texts, 'full'), ['adapters: adapters']);
+  for (const preset of ['linear-probe', 'lp-ft', 'fastai', 'full'] as const) {
+    for (const task of [images, texts]) assert.equal(stagesFor(task, preset, [adapters]).at(-1)?.learningRate, 1e-3);
   }
 });
 
 test('for a language model, which has no separate head, every preset trains backbone blocks', () => {
-  const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: false };
   for (const preset of presets) {
-    const stages = presetStages(preset, options);
-    assert.ok(
-      stages.every(({ trainable }) => trainable.length > 0 && !trainable.includes('head/**')),
-      preset,
-    );
+    for (const { select } of stagesFor(texts, preset))
+      assert.ok(select.length > 0 && !select.includes('head/**'), preset);
   }
-  const [first] = presetStages('linear-probe', options);
-  assert.deepEqual([first?.trainable, first?.learningRate, first?.epochs], [['last(2)'], 3e-4, 3]);
-  const [longer] = presetStages('linear-probe', { ...options, epochs: 20 });
-  assert.equal(longer?.epochs, 20, 'as many as the job asks for');
+  const [first] = stagesFor(texts, 'linear-probe');
+  assert.deepEqual(
+    [first?.select, first?.learningRate, first?.length],
+    [['last(2)'], 3e-4, { kind: 'epochs', epochs: 3 }],
+  );
+  const [longer] = stagesFor(texts, 'linear-probe', ['epochs=20']);
+  assert.deepEqual(longer?.length, { kind: 'epochs', epochs: 20 }, 'as many as the job asks for');
   for (const preset of ['ulmfit', 'last-blocks'] as const)
-    assert.deepEqual(presetStages(preset, options)[0]?.trainable, ['last(1)']);
+    assert.deepEqual(stagesFor(texts, preset)[0]?.select, ['last(1)']);
 });
 
 test('when training a classifier, stages that unfreeze backbone blocks use a min delta for early stopping', () => {
-  const options = { epochs: undefined, learningRate: 1e-3, blocks: 6, hasHead: true };
-  const least = (learnsClasses: boolean) =>
-    presetStages('last-blocks', { ...options, learnsClasses }).map(({ advanceOn }) => advanceOn?.minDelta ?? 0);
-  assert.deepEqual(least(true), [0, 0.005, 0.005]);
-  assert.deepEqual(least(false), [0, 0, 0], 'numbers may be of any size');
+  const least = (task: string) =>
+    stagesFor(task, 'last-blocks')
+      .slice(1)
+      .map(({ advanceOn }) => advanceOn?.minDelta);
+  assert.deepEqual(least(images), [0.005, 0.005]);
+  assert.deepEqual(least('regression'), [0, 0], 'numbers may be of any size');
 });
 
 test('a preset never has more unfreezing stages than the backbone has blocks', () => {
@@ -131,33 +139,25 @@ test('a preset never has more unfreezing stages than the backbone has blocks', (
     ['auto', 1, ['head', 'ranked-1']],
     ['auto', 6, ['head', 'ranked-1', 'ranked-2', 'ranked-3']],
   ] as const) {
-    const stages = presetStages(preset, { epochs: undefined, learningRate: 1, blocks, hasHead: true });
     assert.deepEqual(
-      stages.map(({ name }) => name),
+      stagesFor(images, preset, [], blocks).map(({ name }) => name),
       names,
     );
   }
 });
 
-test('a preset names the stage that trains LoRA adapters "adapters"', () => {
-  const options = { epochs: undefined, learningRate: 1, blocks: 6, hasHead: true, hasAdapters: true };
-  const namesOf = (preset: Preset) => presetStages(preset, options).map(({ name }) => name);
-  assert.deepEqual([namesOf('linear-probe'), namesOf('lp-ft')], [['adapters'], ['head', 'adapters']]);
-});
-
 test('the last-blocks and ulmfit presets lower the learning rate for language models', () => {
   const lastOf = (preset: Preset) => {
-    const stage = presetStages(preset, { epochs: undefined, learningRate: 10, blocks: 2, hasHead: false }).at(-1);
-    return [stage?.learningRate, stage?.epochs, stage?.advanceOn];
+    const stage = stagesFor(texts, preset, ['train.optimizer.adam.learningRate=10']).at(-1);
+    return [stage?.learningRate, Object(stage?.length).epochs, stage?.advanceOn];
   };
-  assert.deepEqual(lastOf('last-blocks'), [0.3, 3, { metric: 'loss', patience: 1, minDelta: 0.01 }]);
-  assert.deepEqual(lastOf('ulmfit'), [3, 1, undefined]);
+  assert.deepEqual(lastOf('last-blocks'), [0.3, 3, { metric: 'loss', mode: 'min', patience: 1, minDelta: 0.01 }]);
+  assert.deepEqual(lastOf('ulmfit'), [3, 1, null]);
 });
 
 test('presets use task-specific early-stopping settings in every stage if the task defines them', () => {
-  const plateau = { metric: 'accuracy', patience: 9 } as const;
   for (const preset of ['linear-probe', 'last-blocks', 'lp-ft', 'full', 'auto'] as const) {
-    const stages = presetStages(preset, { epochs: undefined, learningRate: 1, blocks: 3, hasHead: true, plateau });
-    for (const { advanceOn } of stages) assert.deepEqual(advanceOn, plateau, preset);
+    for (const { advanceOn } of stagesFor('actionDetection', preset))
+      assert.deepEqual(advanceOn, { metric: 'momentMap', mode: 'max', patience: 15, minDelta: 0 }, preset);
   }
 });

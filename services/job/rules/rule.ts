@@ -1,21 +1,16 @@
-// Every default that depends on the job, its model or its dataset is a rule. Rules run in the order of their list, each on
-// the result of the one before. Only this file compares versions of the defaults.
+// Every default that depends on the job, its model or its dataset is a named rule. The manual lists the rules, and
+// `thaw plan --explain` shows the values that each one has set.
 
 import { isDeepStrictEqual } from 'node:util';
-import { latestDefaults } from '../defaults-version.ts';
 import { valueAt } from '../problems.ts';
 
-/** The manual and `thaw plan --explain` show these fields. */
 export interface RuleText {
   readonly name: string;
-  /** The first and the last version of `spec.defaults` with this rule. Default: all. */
-  readonly since?: number;
-  readonly until?: number;
   readonly when: string;
   readonly sets: string;
   readonly why: string;
   /** Fields that turn the rule off although they set another value. The plan reports that. */
-  readonly yieldsTo?: readonly { readonly field: string; readonly until?: number }[];
+  readonly yieldsTo?: readonly string[];
 }
 
 export interface Rule<Draft, Facts> extends RuleText {
@@ -31,7 +26,7 @@ export interface RuleEffect {
 }
 
 export interface RuleContext {
-  readonly spec: { readonly defaults?: number | undefined };
+  readonly spec: object;
   /** Collects the effects, in order. */
   readonly trace?: RuleEffect[] | undefined;
 }
@@ -41,26 +36,16 @@ export function applyRules<Draft extends object, Facts extends RuleContext>(
   initial: Draft,
   facts: Facts,
 ): Draft {
-  const { spec, trace } = facts;
-  let draft = initial;
-  for (const rule of rules.filter((one) => isInVersion(one, spec))) {
-    const next = rule.apply(draft, facts);
-    const changed = changedPaths(draft, next);
-    if (changed.length === 0) continue;
-    const blocker = rule.yieldsTo?.find(
-      (one) => isInVersion(one, spec) && valueAt(spec, one.field.split('.')) !== undefined,
-    );
-    trace?.push(blocker ? { rule, changed: [], yieldedTo: blocker.field } : { rule, changed });
-    if (!blocker) draft = next;
-  }
-  return draft;
+  return rules.reduce((draft, rule) => applyChange(rule, draft, rule.apply(draft, facts), facts), initial);
 }
 
-export function isInVersion(
-  { since = 1, until = latestDefaults }: Pick<RuleText, 'since' | 'until'>,
-  { defaults = latestDefaults }: RuleContext['spec'],
-): boolean {
-  return since <= defaults && defaults <= until;
+/** Records a rule's effect and returns `next`, or returns `draft` if the job file turns the rule off. */
+export function applyChange<Draft>(rule: RuleText, draft: Draft, next: Draft, { spec, trace }: RuleContext): Draft {
+  const changed = changedPaths(draft, next);
+  if (changed.length === 0) return draft;
+  const yieldedTo = rule.yieldsTo?.find((field) => valueAt(spec, field.split('.')) !== undefined);
+  trace?.push(yieldedTo ? { rule, changed: [], yieldedTo } : { rule, changed });
+  return yieldedTo ? draft : next;
 }
 
 function changedPaths(before: unknown, now: unknown, path: readonly string[] = []): string[] {

@@ -1,28 +1,26 @@
-// The schedule that the stage rules work on, and the facts that they read.
+// A stage together with the rules that have set its values, and the facts that those rules read.
 
+import { allAdapters } from '@thaw/graph/stages/select.ts';
 import type { AdvanceRule, Optimizer, ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { isLowerBetter, objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { z } from 'zod';
 import type { StageFacts } from '../job-facts.ts';
 import type { JobSpec } from '../schema/job.ts';
 import { stageSchema } from '../schema/stage.ts';
-import type { Preset } from './presets.ts';
-import { withAdaptersTrained } from './presets.ts';
-import type { Rule, RuleContext } from './rule.ts';
+import { applyChange, type RuleContext, type RuleEffect, type RuleText } from './rule.ts';
 
 export const defaultMicroBatch = 16;
-
-export interface Stages {
-  readonly stages: readonly ResolvedStage[];
-}
+export const headLayers = 'head/**';
 
 export interface ScheduleFacts extends RuleContext, StageFacts {
   readonly spec: JobSpec;
-  /** Undefined if the job file lists its stages. */
-  readonly preset: Preset | undefined;
+  /** The job file's `train.schedule.epochs`. */
+  readonly epochs: number | undefined;
   readonly optimizer: Optimizer;
   /** The optimizer's learning rate. */
   readonly learningRate: number;
+  /** Whether that rate comes from the job file. */
+  readonly isRateSet: boolean;
   readonly microBatch: number;
   readonly shards: number;
   readonly trainSamples: number;
@@ -32,7 +30,44 @@ export interface ScheduleFacts extends RuleContext, StageFacts {
   readonly probeWidth: number | undefined;
 }
 
-export type StageRule = Rule<Stages, ScheduleFacts>;
+export interface StageDraft {
+  readonly stage: ResolvedStage;
+  /** The paths are relative to the stage. */
+  readonly effects: readonly RuleEffect[];
+}
+
+export type StageValues = Partial<ResolvedStage>;
+export type NamedValues = StageValues & Pick<ResolvedStage, 'name'>;
+/** The values that a rule gives a stage, or false if the rule does not apply. */
+export type RuleValues = readonly [RuleText, StageValues] | false;
+
+/** A stage that a rule creates. Its other values are those of a listed stage that sets no field. */
+export function newStage(facts: ScheduleFacts, rule: RuleText, values: NamedValues): StageDraft {
+  const stage = { ...resolveStage({ name: values.name }, facts), ...values };
+  return { stage, effects: [{ rule, changed: Object.keys(stage) }] };
+}
+
+export function withValues(draft: StageDraft, { spec }: ScheduleFacts, ...all: readonly RuleValues[]): StageDraft {
+  const trace = [...draft.effects];
+  let { stage } = draft;
+  for (const [rule, values] of all.filter((one) => one !== false))
+    stage = applyChange(rule, stage, { ...stage, ...values }, { spec, trace });
+  return { stage, effects: trace };
+}
+
+export function inEpochs(epochs: number): ResolvedStage['length'] {
+  return { kind: 'epochs', epochs };
+}
+
+/** False for a language model, which keeps its LM head. */
+export function hasNewHead({ spec }: ScheduleFacts): boolean {
+  return !objectiveOf(spec.task).predictions.isGenerative;
+}
+
+/** The patterns of a stage that trains these layers and the new head. */
+export function withHead(layers: string, facts: ScheduleFacts): string[] {
+  return hasNewHead(facts) ? [headLayers, layers] : [layers];
+}
 
 /** The optimizer's learning rate if the job file sets none. */
 export function defaultLearningRate({ usualRate = 1e-3 }: Pick<StageFacts, 'usualRate'>): number {
@@ -43,23 +78,13 @@ export function usesSgd({ optimizer: { kind } }: ScheduleFacts): boolean {
   return kind === 'sgd' || kind === 'momentum';
 }
 
-/** Builds a rule's `apply` from the changes to one stage. */
-export function eachStage(
-  change: (stage: ResolvedStage, facts: ScheduleFacts, index: number) => Partial<ResolvedStage> | null,
-): StageRule['apply'] {
-  return ({ stages }, facts) => ({
-    stages: stages.map((stage, index) => ({ ...stage, ...change(stage, facts, index) })),
-  });
-}
-
 /** Fills in the fields that a stage inherits from the job. */
 export function resolveStage(given: z.input<typeof stageSchema>, facts: ScheduleFacts): ResolvedStage {
-  const [stage, { task, train }] = [stageSchema.parse(given), facts.spec];
+  const [stage, { train }] = [stageSchema.parse(given), facts.spec];
   return {
     name: stage.name,
-    select: stage.trainable ?? withAdaptersTrained(!objectiveOf(task).predictions.isGenerative),
-    length:
-      stage.steps === undefined ? { kind: 'epochs', epochs: stage.epochs ?? 1 } : { kind: 'steps', steps: stage.steps },
+    select: stage.trainable ?? withHead(allAdapters, facts),
+    length: stage.steps === undefined ? inEpochs(stage.epochs ?? 1) : { kind: 'steps', steps: stage.steps },
     advanceOn: stage.advanceOn ? stopOn(stage.advanceOn) : null,
     optimizer: facts.optimizer,
     learningRate: stage.learningRate ?? facts.learningRate,
@@ -78,7 +103,7 @@ export function resolveStage(given: z.input<typeof stageSchema>, facts: Schedule
   };
 }
 
-/** The field is set only if it changes training, so that other jobs keep their digests. One shard has nothing to average. */
+/** The field is set only if it changes training. One shard has nothing to average. */
 export function withLocalSteps(localSteps: number, { shards }: ScheduleFacts): Pick<ResolvedStage, 'localSteps'> {
   return localSteps === 1 || shards === 1 ? {} : { localSteps };
 }

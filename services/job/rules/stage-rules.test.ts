@@ -9,16 +9,15 @@ import type { Overrides } from '../resolve.ts';
 interface Changes {
   readonly model?: Fields;
   readonly train?: Fields;
-  readonly defaults?: number;
   readonly samples?: number;
   readonly facts?: Partial<JobFacts>;
   readonly overrides?: Overrides;
 }
 
-function resolved({ model, train, defaults, samples = 80, facts, overrides = {} }: Changes) {
+function resolved({ model, train, samples = 80, facts, overrides = {} }: Changes) {
   const unset = { microBatch: undefined, optimizer: undefined, schedule: undefined };
   const output = { metric: undefined };
-  const spec = { defaults, model: { head: undefined, ...model }, train: { ...unset, ...train }, output };
+  const spec = { model: { head: undefined, ...model }, train: { ...unset, ...train }, output };
   return resolvedTinyJob(
     { spec },
     { facts: { features: [7, 7, 512], labels: someLabels([samples - 2, 1, 1]), ...facts }, overrides },
@@ -53,7 +52,6 @@ for (const [what, changes, expected] of [
   ['adapters', { model: { adapters: {} } }, plain],
   ['a pretrained head', { facts: { hasPretrainedHead: true } }, plain],
   ['too many features', { facts: { features: [25_088] } }, 'dense'],
-  ['defaults: 1', { defaults: 1 }, plain],
 ] as const) {
   test(`the default head has the expected layers for a job with ${what}`, () => {
     assert.equal(
@@ -75,7 +73,6 @@ test('unfrozen pretrained layers default to a low learning rate with warmup, unl
   assert.deepEqual(last({ facts }), [5e-5, 5]);
   assert.deepEqual(last({ facts, train: preset('ulmfit') }), [1e-4, 0]);
   assert.deepEqual(last({ facts, train: { ...preset('full'), optimizer: {} } }), [0.02, 0]);
-  assert.deepEqual(last({ facts, defaults: 1 }), [1e-3, 0]);
 });
 
 test('the last-blocks preset unfreezes the last third of the backbone for 2000 or more samples', () => {
@@ -94,6 +91,6 @@ test('the last-blocks preset unfreezes the last third of the backbone for 2000 o
   assert.equal(summary({ facts: miniLm }), '2,last(3),5,4,0.0002,accuracy,3');
   assert.equal(summary({ train: weighted }), '2,last(6),5,4,0.001,balancedAccuracy,3');
   assert.equal(summary({ train: { ...preset('last-blocks'), optimizer: {} } }), '2,last(6),5,4,0.002,accuracy,3');
-  for (const unchanged of [{ samples: 1999 }, { defaults: 2 }, { facts: { hasPretrainedHead: true } }])
+  for (const unchanged of [{ samples: 1999 }, { facts: { hasPretrainedHead: true } }])
     assert.equal(summary(unchanged), '3,last(2),20,16,0.0001,loss,3');
 });

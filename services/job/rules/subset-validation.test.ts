@@ -5,12 +5,11 @@ import { parseJobFile } from '../parse.ts';
 import { resolveStages } from '../resolve.ts';
 
 for (const [clips, field, intervals] of [
-  [200_000, 'defaults=6', 12],
+  [200_000, 'task=videoClassification', 12],
   [48_000, 'trainers.replicas=4', 3],
-  [47_999, 'defaults=6', undefined],
+  [47_999, 'task=videoClassification', undefined],
   [2000, 'train.schedule.validationInterval=1000', 2],
   [2000, 'train.schedule.validationInterval=5000', 1],
-  [200_000, 'defaults=5', undefined],
   [200_000, 'task=imageClassification', undefined],
 ] as const) {
   it(`a LoRA epoch on ${clips} samples with ${field} has ${intervals ?? 'no'} intervals`, () => {

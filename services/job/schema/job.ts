@@ -8,7 +8,6 @@ import { taskNames } from '@thaw/common/task-names.ts';
 import { formatNames } from '@thaw/graph/export-formats.ts';
 import { metricNames } from '@thaw/tasks/tasks.ts';
 import { z } from 'zod';
-import { latestDefaults } from '../defaults-version.ts';
 import { coordinatorSchema, lifecycleFields, podFields, preprocessingSchema, workspaceSchema } from './cluster.ts';
 import { dataSchema } from './data.ts';
 import { modelSchema } from './model.ts';
@@ -205,12 +204,9 @@ export const jobSchema = z.strictObject({
       defaults: z
         .int()
         .min(1)
-        .max(latestDefaults)
+        .max(7)
         .optional()
-        .describe(
-          'Version of the default values for unset fields, such as the head and the schedule. Set it to reproduce ' +
-            `the weights of an earlier release. Default: the latest, ${latestDefaults}.`,
-        ),
+        .describe('Ignored, with a warning. Every new run gets the current defaults, and a stopped run keeps its own.'),
       model: modelSchema,
       data: dataSchema,
       train: trainSchema.prefault({}),

@@ -111,6 +111,7 @@ export const scheduleSchema = z
       'training clips on.',
   );
 export type Schedule = z.infer<typeof scheduleSchema>;
+export type Preset = NonNullable<Schedule['preset']>;
 
 /** A schedule's preset; undefined if it lists its stages. */
 export function presetOf({ preset = defaultPreset, stages }: Schedule = {}): Schedule['preset'] {

@@ -49,19 +49,17 @@ const eventsBetween = (before: FineTuneJobStatus, after: FineTuneJobStatus): str
     ({ type, reason }) => `${type} ${reason}`,
   );
 
-it('only a staged video job with recent defaults may have preprocessing pods', () => {
+it('only a staged video job may have preprocessing pods', () => {
   const onCpus = { trainers: aJob().spec.trainers };
   const headOnly = { ...aJob().spec.train, schedule: { preset: 'linear-probe' as const } };
   assert.deepEqual(
-    [aVideoJob(), aVideoJob({ ...onCpus, defaults: 7, preprocessing: { replicas: 1 } })].map(mayPreprocess),
+    [aVideoJob(), aVideoJob({ ...onCpus, defaults: 6, preprocessing: { replicas: 1 } })].map(mayPreprocess),
     [true, true],
   );
   const withAdapters = { train: headOnly, model: { ...aJob().spec.model, adapters: {} as never } };
   assert.deepEqual([aVideoJob({ task: 'videoTagging' }), aVideoJob(withAdapters)].map(mayPreprocess), [true, true]);
-  const others = [onCpus, { defaults: 6 }, { preprocessing: { replicas: 0 } }, { train: headOnly }].map((spec) =>
-    aVideoJob(spec),
-  );
-  assert.deepEqual([aJob(), ...others].map(mayPreprocess), [false, false, false, false, false]);
+  const others = [onCpus, { preprocessing: { replicas: 0 } }, { train: headOnly }].map((spec) => aVideoJob(spec));
+  assert.deepEqual([aJob(), ...others].map(mayPreprocess), [false, false, false, false]);
 });
 
 describe('the numbers of preprocessing pods and trainers', () => {

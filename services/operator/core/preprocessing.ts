@@ -9,18 +9,16 @@ import { type Facts, isRecent, type Problem, podsOf } from './facts.ts';
 
 type ConditionState = Pick<Condition, 'status' | 'reason' | 'message'>;
 
-/** The first version of the defaults with preprocessing pods. */
-const defaultsMin = 7;
 /** The tasks that train on compact copies. */
 const copyTasks: readonly TaskName[] = ['videoClassification', 'videoTagging'];
 
 /** False if the job file rules out preprocessing pods. Otherwise, only the coordinator knows whether the job has any. */
 export function mayPreprocess({ spec }: FineTuneJob): boolean {
-  const { task, defaults = defaultsMin, preprocessing, model, train, trainers } = spec;
+  const { task, preprocessing, model, train, trainers } = spec;
   const isHeadOnly = train?.schedule?.preset === 'linear-probe' && model.adapters === undefined;
   // By default, only a GPU job has such pods.
   const wantsPods = (preprocessing?.replicas ?? trainers.gpus) > 0;
-  return copyTasks.includes(task) && defaults >= defaultsMin && wantsPods && !isHeadOnly;
+  return copyTasks.includes(task) && wantsPods && !isHeadOnly;
 }
 
 /**

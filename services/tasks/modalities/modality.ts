@@ -315,10 +315,8 @@ export interface ChunkerOptions<Settings = object, Input = object> {
   readonly classes: readonly string[];
   /** Whether the samples are parts of one document, so that no end-of-text token follows them. */
   readonly areParts: boolean;
-  /** Whether rows may be shorter than the model's input. True if `spec.defaults` is 3 or later. */
+  /** Whether rows may be shorter than the model's input, as in training. Inference needs rows of full length. */
   readonly mayBucket?: boolean | undefined;
-  /** Whether NER treats an identifier as one word. True if `spec.defaults` is 4 or later. */
-  readonly mayJoinIdentifiers?: boolean | undefined;
   /** Set if each sample is a text pair. */
   readonly arePairs?: true | undefined;
   readonly encoding?: string | undefined;

@@ -36,8 +36,8 @@ export interface Objective<L extends Label = Label> {
    * objective.
    */
   readonly metrics: Readonly<Record<string, Metric>>;
-  /** Returns the model's output layers. `mayUseViterbi` is true if `spec.defaults` is 4 or later. */
-  output(labels: TrainingLabels, loss: Loss, options?: { readonly mayUseViterbi: boolean }): readonly HeadLayer[];
+  /** Returns the model's output layers. */
+  output(labels: TrainingLabels, loss: Loss): readonly HeadLayer[];
   /** Head defaults for dense prediction tasks; absent for tasks with one prediction per sample. */
   readonly grid?: DenseHeadDefaults;
   /**

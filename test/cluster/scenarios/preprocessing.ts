@@ -26,7 +26,6 @@ const requests = { cpu: '100m', memory: '256Mi', 'ephemeral-storage': '200Mi' };
 
 function jobWith(preprocessing: object = {}, metadata: object = {}) {
   const spec = {
-    defaults: 7,
     task: 'videoClassification',
     // The determinism check downloads one block of clips: 8 at this size, 32 at the model's own, and 2 for a real model.
     model: { source: 'file:model', input: { frames: 4, size: 64, sampling: 'uniform', segments: 1 } },

@@ -21,7 +21,6 @@ const overlay = ['--overlay', path.join(repositoryRoot, 'deploy', 'k8s', 'overla
 const folder = await mkdtemp(path.join(tmpdir(), 'thaw-upgrade-video-'));
 const file = path.join(folder, 'job.yaml');
 const { setup, fields } = await bucketJob(folder, 80);
-// The job names no version of the defaults, so it must keep that of its release.
 const spec = {
   task: 'videoClassification',
   model: { ...setup.model, source: 'file:model' },

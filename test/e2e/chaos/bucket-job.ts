@@ -14,7 +14,6 @@ export async function bucketJob(folder: string, clips: number) {
   };
   const setup: Setup = { folder, model, clips, classes: 4, clipBytes: 1e5, latencyMilliseconds: 0 };
   const fields = {
-    defaults: 5,
     data: { source: 's3://data/clips', shards: 4, split: { train: 0.6, validation: 0.3, test: 0.1 } },
     bucket: { retrySeconds: 5 },
     train: { microBatch: 2, localSteps: 2, schedule: { preset: 'lp-lora', epochs: 3 } },

@@ -15,7 +15,7 @@ function gifs(frames: number, files: readonly string[]): Record<string, Buffer> 
 const task = 'videoClassification';
 const named = (ending: string) => range(20).map((i) => `${i % 2 ? 'wave' : 'clap'}/v${i}${ending}`);
 
-test('animated GIFs in class folders are clips from defaults 5 on, unlike still ones and previews', async (context) => {
+test('animated GIFs in class folders are clips, unlike still ones and previews', async (context) => {
   const previews = ['wave/v1.gif', 'wave/v3.mp4.gif', 'wave/v5_preview.gif', 'wave/previews/v7.gif'];
   const files = {
     ...mediaFiles(named('.mp4')),
@@ -23,13 +23,8 @@ test('animated GIFs in class folders are clips from defaults 5 on, unlike still 
     ...gifs(1, ['clap/logo.gif']),
   };
   const endpoint = await smallBucket(context, files);
-  for (const [defaults, added] of [
-    [5, ['wave/own.GIF']],
-    [4, []],
-  ] as const) {
-    const { manifest } = await (await bucketJob(context, endpoint, { task, defaults })).index();
-    assert.deepEqual(Object.keys(labelsByFile(manifest)).sort(), [...named('.mp4'), ...added].sort());
-  }
+  const { manifest } = await (await bucketJob(context, endpoint, { task })).index();
+  assert.deepEqual(Object.keys(labelsByFile(manifest)).sort(), [...named('.mp4'), 'wave/own.GIF'].sort());
 });
 
 test('class folders of GIFs suggest a video task only if the GIFs are animated', async (context) => {

@@ -214,12 +214,12 @@ const conversationRules = 'conversations 3';
 
 /** Returns how texts are split into words. Trained models and resumed runs keep the rules that they started with. */
 function wordRules(options: Options): Pick<TextSettings, 'keepsTokens' | 'joinsIdentifiers'> {
-  const { settings, labels, dataRules, mayJoinIdentifiers } = options;
+  const { settings, labels, dataRules } = options;
   const { textLayout } = labelRules(labels);
   if (textLayout !== 'words' && textLayout !== 'question') return {};
   const isLearned = settings.hasWords || settings.questions;
   const keepsTokens = isLearned ? settings.keepsTokens : !isReadBy(3, dataRules);
-  const joinsIdentifiers = isLearned ? settings.joinsIdentifiers : textLayout === 'words' && mayJoinIdentifiers;
+  const joinsIdentifiers = isLearned ? settings.joinsIdentifiers : textLayout === 'words';
   return { ...(keepsTokens && { keepsTokens }), ...(joinsIdentifiers && { joinsIdentifiers }) };
 }
 

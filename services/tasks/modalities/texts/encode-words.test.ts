@@ -97,7 +97,7 @@ test('runs and models from older releases keep their word-by-word tokenization',
     });
   const [today, begun, result] = [await opened({}), await opened({}, 3), await opened({ hasWords: true })];
   assert.deepEqual([today, begun, result].map(({ settings }) => settings.keepsTokens), [true, undefined, undefined]); // biome-ignore format: one line
-  assert.equal(result.key, begun.key);
+  assert.notEqual(today.key, result.key);
   assert.notEqual(today.key, begun.key);
   assert.equal((await opened(today.settings)).key, today.key);
 });
@@ -121,12 +121,11 @@ test('a trained NER model keeps the word boundaries that it was trained with', a
   const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
     path.join(folder, 'bert', name),
   );
-  const joins = async (settings: Omit<TextSettings, 'tokens'>, mayJoinIdentifiers?: boolean) => {
+  const joins = async (settings: Omit<TextSettings, 'tokens'>) => {
     const chunker = await openTextChunker({
       settings: { tokens: 16, ...settings },
       input: { tokens: 16 },
       graph: { layers: [] } as unknown as Graph,
-      mayJoinIdentifiers,
       tokenizer: { tokenizer, config } as TokenizerFiles,
       labels: 'entities',
       classes: [],
@@ -135,9 +134,9 @@ test('a trained NER model keeps the word boundaries that it was trained with', a
     });
     return chunker.settings.joinsIdentifiers;
   };
-  assert.deepEqual([await joins({}, true), await joins({}, false)], [true, undefined]);
+  assert.equal(await joins({}), true);
   const trained = { hasWords: true, keepsTokens: true } as const;
-  assert.equal(await joins(trained, true), undefined);
+  assert.equal(await joins(trained), undefined);
   assert.equal(await joins({ ...trained, joinsIdentifiers: true }), true);
 });
 

@@ -1,5 +1,5 @@
 // Reads texts for inference, also those that are longer than the training sequence length. Each is padded to the length
-// of its bucket. A model trained with `spec.defaults: 2` or lower has no buckets below its training length.
+// of its bucket. A model without `hasBuckets` has no buckets below its training length.
 
 import type { Graph } from '@thaw/graph/graph.ts';
 import { bucketLength, bucketOf, supportsBuckets } from '@thaw/graph/length-buckets.ts';

@@ -197,7 +197,7 @@ test('each combination of text settings gets its own cache key', async () => {
     [{ labels: 'none' }, {}],
     [{ graph: { ...graph, layers: graph.layers.map((layer) => ({ ...layer, kind: 'TokenTypes' })) } }, {}],
     [{ arePairs: true }, { hasPairs: true }],
-    [{ labels: 'entities' }, { hasWords: true, keepsTokens: true }],
+    [{ labels: 'entities' }, { hasWords: true, keepsTokens: true, joinsIdentifiers: true }],
     [{ labels: 'answers' }, { questions: { mayLack: false }, keepsTokens: true }],
     [
       { labels: 'answers', classes: ['no answer'] },

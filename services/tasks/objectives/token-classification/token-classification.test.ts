@@ -90,9 +90,7 @@ test('evaluation and prediction both use Viterbi decoding if the model has it', 
 
 test('the NER output layer matches the token classifier of the transformers library', () => {
   const layer = { kind: 'dense', units: 5, activation: 'softmax', useBias: true, deviation: 0.02 };
-  const outputOf = (mayUseViterbi: boolean) =>
-    tokenClassification.output({ names, values: [] }, { kind: 'crossEntropy' }, { mayUseViterbi });
-  assert.deepEqual(outputOf(true), [{ ...layer, decoding: 'viterbi' }]);
-  assert.deepEqual(outputOf(false), [layer], 'runs of 0.3.0 keep their decoding');
+  const output = tokenClassification.output({ names, values: [] }, { kind: 'crossEntropy' });
+  assert.deepEqual(output, [{ ...layer, decoding: 'viterbi' }]);
   assert.deepEqual(typesIn(names), ['LOC', 'PER']);
 });

@@ -26,9 +26,10 @@ export const tokenClassification: Objective<Mask> = {
     entityF1: { title: 'entity F1', better: 'more', shown: 'percent' },
     tokenAccuracy: { title: 'word accuracy', better: 'more', shown: 'percent' },
   },
-  output({ names }, _loss, options) {
-    const layer = { kind: 'dense', units: names.length, activation: 'softmax', useBias: true, deviation } as const;
-    return [options?.mayUseViterbi ? { ...layer, decoding: 'viterbi' } : layer];
+  output({ names }) {
+    return [
+      { kind: 'dense', units: names.length, activation: 'softmax', useBias: true, deviation, decoding: 'viterbi' },
+    ];
   },
   grid: { stride: 1, microBatch: 4, layers: ['dense', 'dropout', 'activation'], head: () => [] },
   linearProbe: { labeledPositions: ({ classes }) => [...classes.keys()].filter((at) => classes[at] !== ignoreIndex) },

@@ -32,7 +32,6 @@ export function roundKernels(matrix: DeviceMatrix, { rule, shards }: StepOptions
     format: wordFormat(rule.optimizer, shards),
     slots,
     hasAverage: rule.emaDecay !== null,
-    isNormalized: rule.normalizesRounds === true,
   };
   const optimizer = deviceOptimizer(matrix, { rule: localRule(rule, shards), isLocal: true });
   const encoding = fusedKernel(matrix.device, 'change', (ops, ...inputs) => changeGraph(ops, kind, inputs));

@@ -22,7 +22,6 @@ export interface RoundKind {
   /** The optimizer's slots, in the order in which they follow a value. */
   readonly slots: readonly string[];
   readonly hasAverage: boolean;
-  readonly isNormalized: boolean;
 }
 
 type ChangeInputs = [totals: Node, table: Node, keys: Node, entries: Node, starts: Node, ...states: Node[]];
@@ -60,11 +59,7 @@ export function changeGraph(ops: GraphOps, { format, slots }: RoundKind, inputs:
 type MeanInputs = [totals: Node, table: Node, entries: Node, sums: Node, value: Node, ...state: Node[]];
 
 /** `state` has the slots, and the average once there is one. Returns the totals, then the new value, slots and average. */
-export function meanGraph(
-  ops: GraphOps,
-  { format, slots, hasAverage, isNormalized }: RoundKind,
-  inputs: Node[],
-): Node[] {
+export function meanGraph(ops: GraphOps, { format, slots, hasAverage }: RoundKind, inputs: Node[]): Node[] {
   const { add, sub, mul } = ops;
   const [totals, table, entries, sums, start, ...state] = inputs as MeanInputs;
   const { secondMoment, momentum } = format;
@@ -73,8 +68,7 @@ export function meanGraph(
   const words = ops.bitcast(sums, 'int32');
   const high = secondMoment ? ops.shiftRight(add(words, 2 ** 15), 16) : words;
   const meanDirection = mean(high, format.directionUnit);
-  const growth =
-    isNormalized && secondMoment ? add(mul(mul(meanDirection, meanDirection), course.signalShare), 1) : null;
+  const growth = secondMoment ? add(mul(mul(meanDirection, meanDirection), course.signalShare), 1) : null;
   const direction = growth ? ops.div(meanDirection, ops.op('Sqrt', [growth])) : meanDirection;
   const value = sub(mul(start, course.kept), mul(direction, course.stepSizes));
   const updated = new Map<string, Node>();

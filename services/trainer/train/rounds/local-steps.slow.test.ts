@@ -5,7 +5,6 @@ import { test } from 'node:test';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { relativeDistance } from '../../../../test/support/tensor-distance.ts';
-import { stateDigest } from '../state/train-state.ts';
 import {
   adam,
   defaultShards,
@@ -45,6 +44,15 @@ const mean = (values: readonly number[]): number => values.reduce((sum, x) => su
 const bitsOf = (x: number): number => new Int32Array(Float32Array.of(Math.max(x, 2 ** -64)).buffer)[0] as number;
 const fromBits = (bits: number): number => new Float32Array(Int32Array.of(bits).buffer)[0] as number;
 
+/** The weight of the squared mean direction in the second moment, after a round that starts at step `first` (ADR 28). */
+function signalShare(optimizer: Optimizer, first: number, rates: readonly number[]): number {
+  const [shared, steps] = [1 - 1 / defaultShards, rates.length];
+  if (optimizer.kind === 'rmsprop') return shared * (1 - optimizer.rho ** steps) * (1 - optimizer.momentum) ** 2;
+  if (!('beta2' in optimizer)) return 0;
+  const weight = (1 - optimizer.beta2 ** steps) / (1 - optimizer.beta2 ** (first - 1 + steps));
+  return shared * weight * (mean(rates) / learningRate) ** 2;
+}
+
 function expectedElements({ optimizer, steps, localSteps = 1 }: Options): Element[] {
   let shared = Array.from({ length }, (): Element => ({ w: 1, m: 0, v: 0 }));
   for (let first = 1; first <= steps; first += localSteps) {
@@ -64,10 +72,12 @@ function expectedElements({ optimizer, steps, localSteps = 1 }: Options): Elemen
     });
     shared = shared.map((start, i) => {
       const own = replicas.map((replica) => replica[i] as Element);
-      const [w, v] = [mean(own.map((x) => x.w)), fromBits(mean(own.map((x) => bitsOf(x.v))))];
-      const meanStep = (start.w * (1 - learningRate * decayOf(optimizer)) ** rates.length - w) / rates.length;
+      const decayed = start.w * (1 - learningRate * decayOf(optimizer)) ** rates.length;
+      const plainStep = (decayed - mean(own.map((x) => x.w))) / rates.length;
+      const growth = 1 + signalShare(optimizer, first, rates) * (plainStep / mean(rates)) ** 2;
+      const [meanStep, v] = [plainStep / Math.sqrt(growth), growth * fromBits(mean(own.map((x) => bitsOf(x.v))))];
       return {
-        w,
+        w: decayed - rates.length * meanStep,
         v,
         m: 'beta1' in optimizer ? (meanStep / mean(rates)) * (Math.sqrt(v) + optimizer.epsilon) : meanStep,
       };
@@ -112,20 +122,12 @@ for (const optimizer of [adam, { kind: 'rmsprop', rho: 0.9, epsilon: 1e-7, momen
   ] as const) {
     test(`local SGD with ${optimizer.kind} converges about as fast as synchronous training (noise ${noise})`, async () => {
       for (const shards of [4, 8, 32, 128]) {
-        const ratio = await relativeProgress({ optimizer, shards, noise, normalizesRounds: true });
+        const ratio = await relativeProgress({ optimizer, shards, noise });
         assert.ok(ratio > 0.9 && ratio < ratioMax, `${shards} shards: ${ratio}`);
       }
     });
   }
 }
-
-test('local SGD with the defaults of release 0.3.0 gives results bitwise identical to that release', async () => {
-  const { tensor } = await trained({ optimizer: adam, steps: 14, localSteps: 4 });
-  assert.equal(
-    stateDigest(new Map([['kernel', tensor]])),
-    '9f04aca285ab4c7a7b35ebbe71de333048fd3eeda6f55d53d5162b402d5a759b',
-  );
-});
 
 test('with local SGD, the weight EMA decays once per local step, not once per synchronization', async () => {
   const after = async (steps: number) =>

@@ -79,7 +79,7 @@ export interface TensorCourse {
   readonly stepSizes: number;
   readonly inverse: number;
   readonly lastStepSize: number;
-  /** The second moment grows by this share for each unit of the squared mean direction. 0 if rounds are not normalized. */
+  /** The second moment grows by this share for each unit of the squared mean direction. */
   readonly signalShare: number;
 }
 
@@ -101,7 +101,7 @@ export function courseOf(
   }
   if (stepSizes < 2 ** -100) return { kept, stepSizes, inverse: 0, lastStepSize, signalShare: 0 };
   const span = { steps: round.learningRates.length, updates, biasCorrection: stepSizes / rates };
-  const signalShare = rule.normalizesRounds ? (1 - 1 / shards) * roundShare(rule.optimizer, span) : 0;
+  const signalShare = (1 - 1 / shards) * roundShare(rule.optimizer, span);
   return { kept, stepSizes, inverse: 1 / stepSizes, lastStepSize, signalShare };
 }
 

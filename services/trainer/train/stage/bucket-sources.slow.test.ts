@@ -7,6 +7,8 @@ import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { contextOfJob } from '@thaw/inference/process/measure-times.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import { openTextChunker } from '@thaw/tasks/modalities/texts/chunk-texts.ts';
+import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../../../../test/support/fixtures/tiny-job.ts';
 import { entityChanges, textClassChanges, writeTinyTexts } from '../../../../test/support/fixtures/tiny-texts.ts';
@@ -75,10 +77,10 @@ for (const changes of [textClassChanges, entityChanges]) {
   test(`bucketing texts by length shrinks the feature cache without changing the gradients (${changes.task})`, {
     skip,
   }, async (t) => {
-    const [short, full] = [
-      await openStage(t, changes, lastBlock),
-      await openStage(t, changes, { ...lastBlock, defaults: 2 }),
-    ];
+    const short = await openStage(t, changes, lastBlock);
+    const withoutBuckets: typeof openTextChunker = (options) => openTextChunker({ ...options, mayBucket: false });
+    t.mock.method(textModality as Required<typeof textModality>, 'openChunker', withoutBuckets);
+    const full = await openStage(t, changes, lastBlock);
     for (const { source, refs } of [short, full]) await source.fill(refs);
     assert.ok(short.store.memory.bytes < 0.7 * full.store.memory.bytes);
     assert.deepEqual([short.board.get('done'), short.board.get('total')], [short.refs.length, short.refs.length]);

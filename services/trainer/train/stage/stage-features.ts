@@ -233,7 +233,7 @@ function relatedBoundaries(
   // Only stages that run the same graph can share boundaries.
   const onSameGraph = cuts.filter(({ isSeparate }) => isSeparate === cuts[index]?.isSeparate);
   const ofOtherJobs = boundariesOfOtherJobs(graph, own, job.trainers.cache?.alsoFor ?? []);
-  // A sweep's earlier trial, or a job with older defaults, may have cached the same boundary in float32.
+  // Another job, such as a sweep's earlier trial, may have cached the same boundary in float32.
   const { isHalf: _, ...unrounded } = own;
   const finer = beforeStoredFeatures(graph);
   return {

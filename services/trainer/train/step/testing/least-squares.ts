@@ -41,7 +41,6 @@ export interface Options {
   readonly shards?: number;
   /** The range of a sample's target. */
   readonly noise?: number;
-  readonly normalizesRounds?: boolean;
   readonly emaDecay?: number;
   readonly onNonFinite?: 'fail' | 'skipRare' | 'skipStep';
   readonly mayDiverge?: true;
@@ -58,15 +57,7 @@ export async function trained({
   trouble,
   ...options
 }: Options) {
-  const {
-    shards = defaultShards,
-    noise,
-    normalizesRounds,
-    overlapsSteps,
-    clipNorm = null,
-    stops = [],
-    reducing,
-  } = options;
+  const { shards = defaultShards, noise, overlapsSteps, clipNorm = null, stops = [], reducing } = options;
   const computed: number[] = [];
   const state: TrainState = new Map();
   let weights: Float32Array = new Float32Array(length).fill(1);
@@ -98,7 +89,7 @@ export async function trained({
   const step = cpuStep({
     model: { writeWeights },
     program: { layout, gradients },
-    rule: { ...rule, normalizesRounds, emaDecay: emaDecay ?? null, stage: { index: 0, name: 'only' } },
+    rule: { ...rule, emaDecay: emaDecay ?? null, stage: { index: 0, name: 'only' } },
     statistics: { layout: noStatistics, samplesMax: shards, contributionsMax: shards },
     state,
     shards,
