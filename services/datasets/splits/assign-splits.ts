@@ -30,22 +30,22 @@ export interface AssignedSplits {
   readonly warnings: readonly string[];
 }
 
-export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'poolsClasses' | 'heldOutMax'> & {
-  /** Absent if duplicates are unknown, or are split independently. */
+export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'heldOutMax'> & {
+  /** Absent if duplicates are unknown. */
   readonly duplicates?: Duplicates | undefined;
 };
 
 /** Splits the samples. Throws DataInvalid if the requested folds are impossible. */
 export function assignSplits(
   listed: SampleList,
-  { split, of, labels = 'classes', duplicates, poolsClasses, heldOutMax }: SplitOptions,
+  { split, of, labels = 'classes', duplicates, heldOutMax }: SplitOptions,
 ): AssignedSplits {
   const rules = labelRules(labels);
   const groups = inferredGroups(listed, { split, of });
   if (split.kind === 'explicit' || arePresplit(listed)) {
     if (split.kind === 'hash' && split.fold) throw presplitFoldsError(listed);
     const given = Array.from(listed, ({ set = 'train' }) => set);
-    const complete = withMissingSplit(listed, given, { split, groups, labels, duplicates, poolsClasses, heldOutMax });
+    const complete = withMissingSplit(listed, given, { split, groups, labels, duplicates, heldOutMax });
     const { sets, warnings } =
       rules.textLayout === 'question' ? withIntactContexts(listed, complete.sets) : { ...complete, warnings: [] };
     return {
@@ -57,7 +57,7 @@ export function assignSplits(
   }
   const hasClasses = rules.stored === 'class';
   const { fold } = split;
-  const fractions = boundedFractions({ ...split, poolsClasses, heldOutMax }, listed.length);
+  const fractions = boundedFractions({ ...split, heldOutMax }, listed.length);
   const method = fold
     ? 'cross-validation folds, by hash'
     : `${splitNames.map((set) => `${fractionText(fractions[set])} ${set}`).join(', ')}, by hash`;
@@ -71,7 +71,7 @@ export function assignSplits(
   const mayLack = rules.stored === 'classSet';
   const divide = (samples: Column<SplitSample>): SplitName[] =>
     fold
-      ? splitByFold(groupedForFolds(samples, { fold, mayLack }, duplicates), { ...split, fold, mayLack, poolsClasses })
+      ? splitByFold(groupedForFolds(samples, { fold, mayLack }, duplicates), { ...split, fold, mayLack })
       : splitWithDuplicates(samples, fractions, duplicates);
   if (groups) {
     const whole = stratified(regrouped(listed, groups));
@@ -131,7 +131,7 @@ const takenFrom = {
   },
 } as const;
 
-interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'duplicates' | 'poolsClasses' | 'heldOutMax'> {
+interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'duplicates' | 'heldOutMax'> {
   readonly groups: LikelyGroups | null;
   readonly labels: LabelKind;
 }
@@ -140,7 +140,7 @@ interface MissingSplitOptions extends Pick<SplitOptions, 'split' | 'duplicates' 
 function withMissingSplit(
   listed: SampleList,
   given: readonly SplitName[],
-  { split, groups, labels, duplicates, poolsClasses, heldOutMax }: MissingSplitOptions,
+  { split, groups, labels, duplicates, heldOutMax }: MissingSplitOptions,
 ): Pick<AssignedSplits, 'sets' | 'notes'> {
   const missing = splitNames.filter((set) => !given.includes(set));
   const [set] = missing;
@@ -157,7 +157,7 @@ function withMissingSplit(
   const isStable = split.kind === 'hash' ? split.isStable : undefined;
   // The samples of a given validation set never train, so its halves have no limit.
   const fractions = boundedFractions(
-    { ...shares, poolsClasses, isStable, ...(from === 'train' && { heldOutMax }) },
+    { ...shares, isStable, ...(from === 'train' && { heldOutMax }) },
     part.length,
   );
   const newSplits = splitWithDuplicates(part, fractions, duplicates);

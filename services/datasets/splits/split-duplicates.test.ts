@@ -65,6 +65,5 @@ test('identical texts in a CSV file are assigned to the same split by default', 
     const { manifest } = await indexDataset(spec, { baseDirectory: folder, cacheDirectory: `${folder}/cache` });
     return Object.values(manifest.sets).reduce((sum, { contents }) => sum + new Set(contents).size, 0);
   };
-  assert.ok((await index(['defaults=1'])) > 60);
   assert.equal(await index([]), 60);
 });

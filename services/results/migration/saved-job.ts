@@ -3,7 +3,7 @@
 import type { Graph } from '@thaw/graph/graph.ts';
 
 interface Version1 {
-  readonly resolved: { readonly retention?: object };
+  readonly resolved: { readonly retention?: object; readonly stages: readonly { readonly normalizesRounds?: true }[] };
   /** The version of the default rules, which was 1 before it was recorded. */
   readonly defaults?: number;
 }
@@ -20,6 +20,7 @@ export async function migrateSavedJob(stored: object, blobsStartingWith: BlobSea
       digests[isPrevious ? 'previousGraphDigest' : 'graphDigest'] = digest;
     }
   }
+  const resolved = { ...saved.resolved, stages: saved.resolved.stages.map(({ normalizesRounds: _, ...stage }) => stage) };
   // Release 0.7.0 can finish the runs of all earlier ones. Up to 0.2.0, some models were read differently.
-  return { ...saved, ...digests, release: '0.7.0', ...(defaults <= 2 && { hasOtherModelReader: true }) };
+  return { ...saved, resolved, ...digests, release: '0.7.0', ...(defaults <= 2 && { hasOtherModelReader: true }) };
 }

@@ -211,12 +211,12 @@ const conversationRules = 'conversations 3';
 
 /** Returns how texts are split into words. A trained model keeps the rules that it was trained with. */
 function wordRules(options: Options): Pick<TextSettings, 'keepsTokens' | 'joinsIdentifiers'> {
-  const { settings, labels, mayJoinIdentifiers } = options;
+  const { settings, labels } = options;
   const { textLayout } = labelRules(labels);
   if (textLayout !== 'words' && textLayout !== 'question') return {};
   const isLearned = settings.hasWords || settings.questions;
   const keepsTokens = isLearned ? settings.keepsTokens : true;
-  const joinsIdentifiers = isLearned ? settings.joinsIdentifiers : textLayout === 'words' && mayJoinIdentifiers;
+  const joinsIdentifiers = isLearned ? settings.joinsIdentifiers : textLayout === 'words';
   return { ...(keepsTokens && { keepsTokens }), ...(joinsIdentifiers && { joinsIdentifiers }) };
 }
 

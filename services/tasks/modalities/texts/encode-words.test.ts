@@ -119,12 +119,11 @@ test('a trained NER model keeps the word boundaries that it was trained with', a
   const [tokenizer, config] = ['tokenizer.json', 'tokenizer_config.json'].map((name) =>
     path.join(folder, 'bert', name),
   );
-  const joins = async (settings: Omit<TextSettings, 'tokens'>, mayJoinIdentifiers?: boolean) => {
+  const joins = async (settings: Omit<TextSettings, 'tokens'>) => {
     const chunker = await openTextChunker({
       settings: { tokens: 16, ...settings },
       input: { tokens: 16 },
       graph: { layers: [] } as unknown as Graph,
-      mayJoinIdentifiers,
       tokenizer: { tokenizer, config } as TokenizerFiles,
       labels: 'entities',
       classes: [],
@@ -133,9 +132,9 @@ test('a trained NER model keeps the word boundaries that it was trained with', a
     });
     return chunker.settings.joinsIdentifiers;
   };
-  assert.deepEqual([await joins({}, true), await joins({}, false)], [true, undefined]);
+  assert.equal(await joins({}), true);
   const trained = { hasWords: true, keepsTokens: true } as const;
-  assert.equal(await joins(trained, true), undefined);
+  assert.equal(await joins(trained), undefined);
   assert.equal(await joins({ ...trained, joinsIdentifiers: true }), true);
 });
 
