@@ -31,11 +31,11 @@ test('a batch size at least as large as the training set causes a warning that n
   assert.match(warnings(9, { stages: [{ name: 'a', microBatch: 2 }] }).join(), /lower data\.shards$/);
 });
 
-test('spec.defaults causes one warning, which points to the changelog', () => {
+test('spec.defaults causes one warning, which points to the upgrade steps', () => {
   for (const defaults of [1, 5, 7]) {
     const warnings = jobWarnings(aJob({ defaults }), resolved() as never, { graph: tinyGraph(), trainSamples: 25 });
     assert.equal(warnings.length, 1);
-    assert.match(warnings.join(), /^spec\.defaults: \d is ignored.*changelog/);
+    assert.match(warnings.join(), /^spec\.defaults: \d is ignored.*upgrading/);
   }
 });
 

@@ -1,5 +1,6 @@
 // Warnings about job settings that are valid but probably unintended.
 
+import { manualPage } from '@thaw/common/environment/manual-page.ts';
 import { mirroredClassWarnings } from '@thaw/common/labels/mirrored-classes.ts';
 import { flipWarnings } from '@thaw/datasets/formats/annotations/keypoints/flip-warnings.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
@@ -40,8 +41,8 @@ export function jobWarnings(
 function ignoredFieldWarnings({ job: { spec } }: ParsedJob): string[] {
   if (spec.defaults === undefined) return [];
   return [
-    `spec.defaults: ${spec.defaults} is ignored, and new runs get the current defaults; the changelog lists the ` +
-      'fields that restore an earlier cost or sampling',
+    `spec.defaults: ${spec.defaults} is ignored, and new runs get the current defaults; ${manualPage('upgrading.md')} ` +
+      'lists the fields that restore an earlier cost or sampling',
   ];
 }
 

@@ -88,7 +88,7 @@ export interface Report {
   readonly seconds: { readonly total: number; readonly training: number };
   /**
    * Wall time by activity, from the coordinator's start to the export. Unlike `seconds.total`, it includes reading the
-   * model and the dataset, and work that was repeated after a resume. Absent in older reports.
+   * model and the dataset, and work that was repeated after a resume. Absent if the run has not recorded it.
    */
   readonly secondsByActivity?: ActivitySeconds;
   /** The stages in training order. */
@@ -193,7 +193,7 @@ export interface StageReport {
   readonly best: { readonly epoch: number; readonly metric: string; readonly value: number };
   /** Validation metrics at the stage's best epoch. */
   readonly validation: Metrics | null;
-  /** The stage's result in the main validation metric; absent in older reports. */
+  /** The stage's result in the main validation metric, if the run has recorded it. */
   readonly gain?: StageGain;
   /** One record per epoch. */
   readonly history: readonly EpochRecord[];
@@ -218,7 +218,7 @@ export interface TestReport extends TestDetails {
   readonly badSamples: number;
   /** Metrics after temperature scaling; absent in jobs without output.calibrate. */
   readonly calibrated?: CalibratedReport;
-  /** Confidence intervals of the metrics. Absent in older reports, and if no test sample could be read. */
+  /** Confidence intervals of the metrics. Absent if no test sample could be read. */
   readonly uncertainty?: Uncertainty;
   /** The test metric of a predictor that ignores its input. */
   readonly trivialBaseline?: TrivialBaseline;

@@ -307,7 +307,7 @@ function nameOf({ name, rolledBack }: StageReport): string {
   return rolledBack ? `${name} (rolled back)` : name;
 }
 
-/** The main metric at the stage's best epoch, and its change. Older reports have only the monitored metric. */
+/** The main metric at the stage's best epoch, and its change. A stored report may have only the monitored metric. */
 function bestText({ best, gain }: StageReport): string {
   const { metric, value } = gain ?? best;
   const change = gain && gain.change !== null ? ` (${metricDeltaText(metric, gain.change)})` : '';

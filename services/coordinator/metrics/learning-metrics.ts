@@ -1,4 +1,4 @@
-// Training and evaluation metrics: one labeled family for all tasks, plus the legacy names for image classifiers.
+// Training and evaluation metrics: one labeled family for all tasks.
 
 import { callbackGauges, labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
 import type { Registry } from 'prom-client';

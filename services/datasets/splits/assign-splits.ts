@@ -156,10 +156,7 @@ function withMissingSplit(
   const shares = { train: 0, validation: 0, test: 0, [from]: 1 - share, [set]: share };
   const isStable = split.kind === 'hash' ? split.isStable : undefined;
   // The samples of a given validation set never train, so its halves have no limit.
-  const fractions = boundedFractions(
-    { ...shares, isStable, ...(from === 'train' && { heldOutMax }) },
-    part.length,
-  );
+  const fractions = boundedFractions({ ...shares, isStable, ...(from === 'train' && { heldOutMax }) }, part.length);
   const newSplits = splitWithDuplicates(part, fractions, duplicates);
   const sets = [...given];
   for (const [i, index] of indices.entries()) sets[index] = newSplits[i] as SplitName;

@@ -20,7 +20,10 @@ export async function migrateSavedJob(stored: object, blobsStartingWith: BlobSea
       digests[isPrevious ? 'previousGraphDigest' : 'graphDigest'] = digest;
     }
   }
-  const resolved = { ...saved.resolved, stages: saved.resolved.stages.map(({ normalizesRounds: _, ...stage }) => stage) };
+  const resolved = {
+    ...saved.resolved,
+    stages: saved.resolved.stages.map(({ normalizesRounds: _, ...stage }) => stage),
+  };
   // Release 0.7.0 can finish the runs of all earlier ones. Up to 0.2.0, some models were read differently.
   return { ...saved, resolved, ...digests, release: '0.7.0', ...(defaults <= 2 && { hasOtherModelReader: true }) };
 }

@@ -29,7 +29,7 @@ import type { Chunks } from '../extraction/chunks.ts';
 import type { Generation, JobEngine, Member, NodeFault } from './member.ts';
 import type { StageRecord, StoredState } from './stage-record.ts';
 
-/** Format version of the stored state. migrate.ts converts older ones. */
+/** Format version of the stored state. */
 export const jobStateVersion = 12;
 /** Oldest format version of the stored state that can be read. */
 export const jobStateVersionMin = 8;
