@@ -49,3 +49,9 @@ test("a moved project is located by searching upward from the output folder for 
   };
   assert.equal(jobFolder(given, path.join(folder, 'a/b/out')), path.join(folder, 'a'));
 });
+
+test('a moved project is located by its model if its dataset was deleted', async (context) => {
+  const folder = await folderWith(context, { 'a/model': '' });
+  const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: path.join(folder, 'gone') };
+  assert.equal(jobFolder(given, path.join(folder, 'a/b/out')), path.join(folder, 'a'));
+});

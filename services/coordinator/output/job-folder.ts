@@ -21,15 +21,15 @@ interface RunLocation {
 }
 
 /**
- * Returns the original base folder or, if a file is missing there, the nearest ancestor of the output folder that has
- * all files. Digests verify later that the files are unchanged.
+ * Returns the original base folder or, if it has more of the files, the nearest ancestor of the output folder that has
+ * the most. Digests verify later that the files are unchanged.
  */
 export function folderWith(locations: readonly string[], { baseDir, out }: RunLocation): string {
-  const holdsAll = (folder: string): boolean => locations.every((one) => existsSync(path.resolve(folder, one)));
-  if (holdsAll(baseDir)) return baseDir;
+  const filesIn = (folder: string): number => locations.filter((one) => existsSync(path.resolve(folder, one))).length;
+  let best = baseDir;
   for (let folder = path.dirname(out); folder !== path.dirname(folder); folder = path.dirname(folder))
-    if (holdsAll(folder)) return folder;
-  return baseDir;
+    if (filesIn(folder) > filesIn(best)) best = folder;
+  return best;
 }
 
 /** Adds advice for a moved model or dataset to a SourceNotFound error. */

@@ -11,6 +11,7 @@ import { cutFolder } from '@thaw/datasets/chunking/chunk-cache.ts';
 import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { DatasetFacts } from '@thaw/plan/stored-dataset.ts';
+import { jsonManifestPrefix, migrateManifest } from '@thaw/results/migration/manifest.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readRecord } from '@thaw/results/run-files.ts';
 import { blobsStartingWith } from './find-blobs.ts';
@@ -62,9 +63,12 @@ export async function readSavedDataset(out: string): Promise<SavedDataset | null
 
 /** Returns the run's manifest with this data digest; null if the run stopped before it stored one. */
 export async function findManifest(out: string, dataDigest: string): Promise<DataManifest | null> {
-  for await (const { bytes } of blobsStartingWith(resultFiles(out).blobs, manifestPrefix)) {
-    const manifest = readManifest(bytes);
-    if (manifest.digest === dataDigest) return manifest;
+  const readers = { [manifestPrefix]: readManifest, [jsonManifestPrefix]: migrateManifest };
+  for (const [prefix, read] of Object.entries(readers)) {
+    for await (const { bytes } of blobsStartingWith(resultFiles(out).blobs, prefix)) {
+      const manifest = read(bytes);
+      if (manifest.digest === dataDigest) return manifest;
+    }
   }
   return null;
 }

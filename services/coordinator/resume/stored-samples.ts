@@ -77,7 +77,7 @@ export async function openSamples(options: ResumeOptions, run: Run, edit: Edited
   if (!manifest) throw thrown ?? lostPart('list of samples', saved);
   // Without a summary, the current one would describe another reading.
   const facts = summary ?? { missing: [], ...(current && datasetOf(current)), reading: { unused: [] } };
-  const stored = { manifest, facts, hasMoved, data: edit.now.data };
+  const stored = { manifest: withMovedRetention(manifest, current), facts, hasMoved, data: edit.now.data };
   const isUnreachable = isRemoteData(saved.resolved.data.source) && isAccessError(thrown);
   const samples = isUnreachable
     ? null
@@ -183,6 +183,15 @@ interface StoredSamples {
   /** Whether the job file names another `data.source` than before. */
   readonly hasMoved: boolean;
   readonly data: JobSpec['data'];
+}
+
+/** The previous task's samples have absolute paths, which do not move with the project. */
+function withMovedRetention(manifest: DataManifest, current: PreparedJob | null): DataManifest {
+  const [stored, found] = [manifest.sets.retention, current?.manifest.sets.retention];
+  if (!stored || !found) return manifest;
+  const pathsById = new Map(Array.from(found.ids, (id, row) => [id, found.paths.at(row)]));
+  const paths = Array.from(stored.ids, (id, row) => pathsById.get(id) ?? (stored.paths.at(row) as string));
+  return { ...manifest, sets: { ...manifest.sets, retention: { ...stored, paths } } };
 }
 
 /** Returns null if the dataset's folder does not exist. */
