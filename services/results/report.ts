@@ -211,6 +211,7 @@ export interface StageGain {
 /** The trained model's test results. Each metric of the task is an additional field (metric-text.ts). */
 export interface TestReport extends TestDetails {
   readonly loss: number;
+  /** The number of tested samples. If it is 0, the model was not tested, and no metric has a meaning. */
   readonly count: number;
   readonly accuracy?: number;
   /** The epoch whose weights were tested and exported. */

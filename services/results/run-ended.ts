@@ -12,7 +12,7 @@ export interface RunEnded {
   readonly report: string;
   readonly weightsDigest: string;
   readonly jobDigest: string;
-  /** Test metrics by name, such as `accuracy`. Metrics that were not measured are absent. */
+  /** Test metrics by name, such as `accuracy`. Metrics that were not measured are absent. Null without a test. */
   readonly test: Readonly<Record<string, number>> | null;
   /** The number of samples in each split that could not be read. */
   readonly badSamples: object;

@@ -12,3 +12,6 @@ export function definedTest<T extends { readonly count: number } & Pick<TestDeta
   const classes = test.perClass?.filter(({ support }) => support > 0).length ?? 2;
   return classes > 1 ? test : { ...test, auc: Number.NaN };
 }
+
+/** Replaces the metrics of a test whose `count` is 0. */
+export const notTestedText = 'not tested, because no test sample could be read';

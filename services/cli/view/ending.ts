@@ -14,7 +14,7 @@ import {
 } from '@thaw/results/metric-text.ts';
 import type { Report, StageReport } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { definedTest } from '@thaw/results/undefined-metrics.ts';
+import { definedTest, notTestedText } from '@thaw/results/undefined-metrics.ts';
 import { testViewsText } from '@thaw/tasks/modalities/test-views.ts';
 import { modalityOf, nounOf } from '@thaw/tasks/tasks.ts';
 import { displayWidth, padToWidth, plainText, wrapText } from '@thaw/terminal/display-width.ts';
@@ -138,17 +138,14 @@ function succeededLines(
   const { seconds, name, testViews } = report;
   const viewsSuffix = testViews ? `, each with ${testViewsText(testViews)}` : '';
   const test = definedTest(report.test);
+  const metrics = `${metricChangesText(report.baseline ?? {}, test)}, ${plural(test.count, nounOf(report.task))}`;
   const uncertainty = uncertaintyText(report);
   return [
     [span('succeeded', 'good'), span(` ${name} in ${secondsText(Math.max(seconds.total, elapsed))}`)],
     [],
     labeledLine('output', out),
     labeledLine('report', resultFiles(out).page),
-    ...proseLines(
-      'test',
-      `${metricChangesText(report.baseline ?? {}, test)}, ${plural(test.count, nounOf(report.task))}${viewsSuffix}`,
-      width,
-    ),
+    ...proseLines('test', test.count === 0 ? notTestedText : `${metrics}${viewsSuffix}`, width),
     ...(uncertainty ? proseLines('uncertainty', uncertainty, width) : []),
     ...(test.operatingPoint ? proseLines('predictions', operatingPointText(test.operatingPoint), width) : []),
     ...(report.concerns ?? []).flatMap(({ reason }) => proseLines('warning', plainText(reason), width, 'warning')),

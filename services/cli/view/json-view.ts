@@ -50,7 +50,7 @@ function endedLine(ending: RunEnding): Record<string, unknown> {
         report: resultFiles(out).report,
         weightsDigest,
         jobDigest,
-        test: metricsIn(test),
+        test: test.count === 0 ? null : metricsIn(test),
         badSamples: badSamples.counts,
         ...(ending.checked && { checks: ending.checked.checks }),
         predictCommand: ending.predictCommand,

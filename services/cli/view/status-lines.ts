@@ -5,6 +5,7 @@ import { durationText, plural, rateText, secondsText, shareText } from '@thaw/co
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { lossSummary, metricsOfSplit } from '@thaw/results/metric-text.ts';
+import { notTestedText } from '@thaw/results/undefined-metrics.ts';
 import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
 import { type Line, line, span } from '@thaw/terminal/styled-line.ts';
 import { defaultColumns } from '@thaw/terminal/text-columns.ts';
@@ -121,6 +122,7 @@ function sweepLines({ running, training = 0, best }: StatusFacts, tried: string)
 }
 
 function testText(test: { readonly loss: number; readonly count?: number }): string {
+  if (test.count === 0) return notTestedText;
   return test.count === undefined ? lossSummary(test) : `${lossSummary(test)}, ${plural(test.count, 'sample')}`;
 }
 

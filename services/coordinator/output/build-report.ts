@@ -141,6 +141,7 @@ function testReport(state: JobState, facts: ReportFacts): TestReport {
   const { testSums: sums } = pending;
   invariant(test !== null && sums !== null, 'the test set was evaluated');
   const { stage: _, crossEntropy: _entropy, completions: _completions, ...metrics } = test;
+  if (plan.lacksSamples) return { ...metrics, worstMistakes: [] };
   const { objective, ...model } = evaluatedModel(plan, 'test');
   const tested = {
     ...model,

@@ -14,7 +14,7 @@ import {
   operatingPointText,
 } from '@thaw/results/metric-text.ts';
 import type { Report } from '@thaw/results/report.ts';
-import { definedTest } from '@thaw/results/undefined-metrics.ts';
+import { definedTest, notTestedText } from '@thaw/results/undefined-metrics.ts';
 import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import type { MetricTable, ReportedClass } from '@thaw/tasks/evaluation/test-details.ts';
 import type { StatedSampling } from '@thaw/tasks/modalities/clips/settings.ts';
@@ -50,7 +50,6 @@ export function modelCard(
 ): string {
   const stages = retainedStageCount(report);
   const test = definedTest(report.test);
-  const metrics = namedMetricsIn(test).filter(({ name }) => name !== 'loss');
   const { perClass } = report.test;
   const format = objectiveOf(job.task).predictions;
   const predictions = { ...format, ...format.byLoss?.[job.train.loss.kind] };
@@ -61,11 +60,7 @@ export function modelCard(
     '',
     `**Pretrained model.** ${markdownText(origin)}`,
     '',
-    '| test metric | value |',
-    '| --- | --- |',
-    ...metrics.map(({ name, title, value }) => `| ${title} | ${metricText(name, value)}${beforeText(report, name)} |`),
-    `| loss | ${metricValueText(test.loss)} |`,
-    `| ${nounOf(report.task)}s | ${report.test.count} |`,
+    ...testLines(report),
     '',
     ...(test.operatingPoint
       ? [`On the test set, \`thaw predict\` has ${operatingPointText(test.operatingPoint)}.`, '']
@@ -107,6 +102,19 @@ export function modelCard(
     `- weights \`${report.weightsDigest}\``,
     '',
   ].join('\n');
+}
+
+function testLines(report: Report): string[] {
+  const test = definedTest(report.test);
+  if (test.count === 0) return [`This model was ${notTestedText}.`];
+  const metrics = namedMetricsIn(test).filter(({ name }) => name !== 'loss');
+  return [
+    '| test metric | value |',
+    '| --- | --- |',
+    ...metrics.map(({ name, title, value }) => `| ${title} | ${metricText(name, value)}${beforeText(report, name)} |`),
+    `| loss | ${metricValueText(test.loss)} |`,
+    `| ${nounOf(report.task)}s | ${test.count} |`,
+  ];
 }
 
 /** States the number of frames in the input, because `frames` in preprocessing.json counts only one segment. */

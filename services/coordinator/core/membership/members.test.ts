@@ -150,6 +150,12 @@ it('after training has finished, new trainers are refused and trainer events are
   assertMatches([play.dispatch({ kind: 'hello', hello: aHello(6) }), play.state], [[refusal], state]);
 });
 
+it('a run that has lost its samples neither admits nor refuses a trainer', () => {
+  const play = training(1);
+  play.state = { ...play.runToEnd().state, plan: { ...play.state.plan, lacksSamples: 'gone' } };
+  assertIgnored(play, { kind: 'hello', hello: aHello(6) });
+});
+
 it('a trainer that joins a running job has its metrics port recorded', () => {
   const play = training(1);
   play.dispatch({ kind: 'scale', replicas: 2 });

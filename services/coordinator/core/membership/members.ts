@@ -34,6 +34,8 @@ export function onHello(state: JobState, now: number, hello: Hello__Output): Dec
   // A trainer that has reported a fault may reconnect before its process ends.
   const fault = state.faults?.find((one) => one.incarnation === incarnation);
   if (fault) return { state, effects: [dismissal(fault)] };
+  // Such a run only exports its model. Its trainers wait until the launcher stops them, since a refusal is an error.
+  if (state.plan.lacksSamples) return noEffects(state);
   const refusal = refusalOf(state, hello);
   if (refusal) return refuse(state, now, { incarnation, name, ...refusal });
   const namesake = state.members.find((other) => other.name === name);

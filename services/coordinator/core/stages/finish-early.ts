@@ -4,7 +4,6 @@
 import { sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
 import { chosenEpoch } from '../state/accepted-stages.ts';
 import { currentStage, type JobState, sourceEpoch } from '../state/state.ts';
-import { evaluatedModel } from './evaluated-model.ts';
 
 export function isFinishDue({ plan, stages }: JobState): boolean {
   if (!plan.isToFinish) return false;
@@ -27,11 +26,9 @@ export function withoutUnvalidatedEpoch(state: JobState): JobState {
   return { ...dropped, latestState: { ...latestState, digest: resumed.at.state, epoch: cursor.epoch } };
 }
 
-/** Records a test of no samples for the selected weights. */
+/** Records a test of no samples for the selected weights. It has no metrics. */
 export function withEmptyTest(state: JobState): JobState {
-  const testSums = sumEvaluated([]);
-  const { objective, ...model } = evaluatedModel(state.plan, 'test');
   const { stage, epoch } = chosenEpoch(state);
-  const test = { ...objective.evaluation.metrics(testSums, model), badSamples: 0, stage, epoch };
-  return { ...state, test, pending: { ...state.pending, testSums } };
+  const test = { loss: 0, count: 0, badSamples: 0, stage, epoch };
+  return { ...state, test, pending: { ...state.pending, testSums: sumEvaluated([]) } };
 }

@@ -226,7 +226,7 @@ describe('the report page', () => {
   it('renders without NaN or undefined for a run with no epochs and no test samples', () => {
     const empty = { count: 0, accuracy: 0, worstMistakes: [], calibration: [] };
     const page = reportPage({ ...someData({ test: empty }), history: { epochs: [], epochsMissing: 4 } });
-    for (const said of ['No epoch was trained', 'recorded for 4 epochs', 'No test sample']) {
+    for (const said of ['No epoch was trained', 'recorded for 4 epochs', 'not tested']) {
       assert.ok(page.includes(said), said);
     }
     assert.equal(/NaN|Infinity|undefined/.exec(page.replace(/<script>[\s\S]*<\/script>/, '')), null);

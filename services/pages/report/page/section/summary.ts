@@ -13,7 +13,7 @@ import { uncertaintyText } from '@thaw/results/concerns.ts';
 import { metricText, metricTitle, namedMetricsIn } from '@thaw/results/metric-text.ts';
 import type { Report, TestReport } from '@thaw/results/report.ts';
 import { servingText } from '@thaw/results/serving.ts';
-import { definedTest } from '@thaw/results/undefined-metrics.ts';
+import { definedTest, notTestedText } from '@thaw/results/undefined-metrics.ts';
 import { modelDescription, nounOf } from '@thaw/tasks/tasks.ts';
 import { type Markup, markup } from '../../../markup.ts';
 import { retainedStageCount } from '../../trained-blocks.ts';
@@ -38,10 +38,13 @@ export function summaryHeader({ report, origin, endedAt, history }: PageData): M
   const { loss, seconds, steps, stepsReused, trainers } = report;
   const test = definedTest(report.test);
   const reused = stepsReused > 0 ? `, ${groupedText(stepsReused)} of them reused` : '';
-  const tiles: Tile[] = [
+  const testTiles: Tile[] = [
     ...metricTiles(report, test),
     ...operatingPointTiles(test),
     ['test loss', metricValueText(test.loss), lossTitles[loss.kind] ?? loss.kind],
+  ];
+  const tiles: Tile[] = [
+    ...(test.count === 0 ? [] : testTiles),
     ['time', durationWithUnits(seconds.total), `${durationWithUnits(seconds.training)} of it training`],
     ['steps', groupedText(steps), `in ${countText(history.epochs.length + history.epochsMissing, 'epoch')}${reused}`],
     ['trainers', String(trainers.length), report.engineClass.device],
@@ -80,7 +83,7 @@ function metricTiles({ baseline, task }: Report, test: TestReport): Tile[] {
 }
 
 function correctCount({ accuracy = 0, count }: Pick<TestReport, 'accuracy' | 'count'>): number {
-  return count === 0 ? 0 : Math.round(accuracy * count);
+  return Math.round(accuracy * count);
 }
 
 function operatingPointTiles({ operatingPoint }: TestReport): Tile[] {
@@ -94,7 +97,7 @@ function operatingPointTiles({ operatingPoint }: TestReport): Tile[] {
 }
 
 function intervalNote(report: Report): string {
-  if (report.test.count === 0) return 'No test sample could be read.';
+  if (report.test.count === 0) return `This model was ${notTestedText}.`;
   const text = uncertaintyText(report);
   return text === null ? '' : `Uncertainty: ${text}.`;
 }
