@@ -1,16 +1,16 @@
-// An earlier commit of this repository as its users had it: its own command line, images and manifests. Its checkout
-// stays in the temporary folder with its trained models, because setting it up takes minutes.
+// An earlier commit of this repository as its users had it: its own command line, images and manifests. Its trained
+// models stay in its checkout.
 
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import { repositoryRoot } from '../../../../services/setup/locations.mjs';
 import { writeTinyJob } from '../../../support/fixtures/tiny-job.ts';
+import { checkOutRelease } from '../../../support/release-checkout.ts';
 import { clusterEnvironment } from '../../kubectl.ts';
 
 export interface Release {
@@ -31,11 +31,7 @@ const run = promisify(execFile);
 
 /** `env` has further variables for the release's commands. */
 export async function releaseOf(commit: string, env: NodeJS.ProcessEnv = {}): Promise<Release> {
-  const checkout = path.join(tmpdir(), `thaw-release-${commit}`);
-  if (!existsSync(path.join(checkout, 'thaw'))) {
-    await mkdir(checkout, { recursive: true });
-    await run('sh', ['-c', 'git archive "$0" | tar -x -C "$1"', commit, checkout], { cwd: repositoryRoot });
-  }
+  const checkout = await checkOutRelease(commit);
   const folder = path.join(checkout, 'out', 'upgrade');
   await writeTinyJob(folder);
   const thaw: Release['thaw'] = async (...args) =>
