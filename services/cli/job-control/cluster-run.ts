@@ -27,8 +27,6 @@ import { oneLineStatus, statusLines } from '../view/status-lines.ts';
 import { type ResumePoint, type RunHandle, type RunStatus, sweepHasNoTrainers } from './run-handle.ts';
 
 const pollMilliseconds = 1000;
-/** How long to wait for the operator to end a suspended sweep. */
-const suspendedMilliseconds = 5000;
 
 /** `found` is the resource, or null if the job does not exist. */
 export function clusterRun(world: World, named: ObjectRef, found: ClusterObject | null): RunHandle {
@@ -141,9 +139,8 @@ function resumePointOf(object: ClusterObject): ResumePoint {
 }
 
 /**
- * Returns the final state of `cancelled`, the patched job or sweep. Throws NotSupported if the operator only suspends
- * the sweep, or NotRunning if the object is deleted. The operator marks a sweep as ended before it stops the trials,
- * and older operators only suspend the sweep.
+ * Returns the final state of `cancelled`, the patched job or sweep. Throws NotRunning if the object is deleted. The
+ * operator marks a sweep as ended before it stops the trials.
  */
 export function untilEnded(named: ObjectRef, cancelled: ClusterObject): Promise<ClusterObject> {
   return isSweep(cancelled)
@@ -152,16 +149,10 @@ export function untilEnded(named: ObjectRef, cancelled: ClusterObject): Promise<
 }
 
 async function untilSweepEnded(named: ObjectRef): Promise<FineTuneSweep> {
-  let suspendedAt = Number.POSITIVE_INFINITY;
   for (;;) {
     const sweep = await readObject<FineTuneSweep>(named);
     if (!sweep) throw new ThawError('NotRunning', `the FineTuneSweep ${named.name} was deleted`);
-    if (terminalCondition(sweep) !== null) {
-      if (await areTrialsOver(named)) return sweep;
-    } else if (conditionOf(sweep, 'Suspended')?.status === 'True') {
-      suspendedAt = Math.min(suspendedAt, performance.now());
-      if (performance.now() - suspendedAt > suspendedMilliseconds) throw onlySuspended(named);
-    }
+    if (terminalCondition(sweep) !== null && (await areTrialsOver(named))) return sweep;
     await delay(pollMilliseconds);
   }
 }
@@ -169,9 +160,4 @@ async function untilSweepEnded(named: ObjectRef): Promise<FineTuneSweep> {
 async function areTrialsOver({ name, kubectl }: ObjectRef): Promise<boolean> {
   const items = await listObjects<FineTuneJob>(kubectl, resource, `--selector=${labels.sweep}=${name}`);
   return items.every((job) => terminalCondition(job) !== null);
-}
-
-function onlySuspended({ name }: ObjectRef): ThawError {
-  const found = `${name} was suspended but not cancelled, probably because the operator is older than this CLI`;
-  return new ThawError('NotSupported', `${found}; upgrade the operator, which will then end the sweep`);
 }

@@ -11,7 +11,7 @@ import { resultFiles } from '@thaw/results/result-files.ts';
 import { readRecord } from '@thaw/results/run-files.ts';
 import { blobsStartingWith } from './find-blobs.ts';
 
-const savedJobVersion = 2;
+export const savedJobVersion = 2;
 
 export interface JobText {
   readonly jobText: string;

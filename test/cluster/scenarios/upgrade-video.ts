@@ -16,7 +16,7 @@ import { host } from '../seaweed.ts';
 import { thaw } from './install/methods.ts';
 import { releaseOf } from './upgrade/release.ts';
 
-const [namespace, name, commit] = [`upgrade-video-${process.pid}`, 'clips', process.argv[2] ?? '4c32e5420'];
+const [namespace, name, commit] = [`upgrade-video-${process.pid}`, 'clips', process.argv[2] ?? 'de4aafc5a'];
 const overlay = ['--overlay', path.join(repositoryRoot, 'deploy', 'k8s', 'overlays', 'dev')];
 const folder = await mkdtemp(path.join(tmpdir(), 'thaw-upgrade-video-'));
 const file = path.join(folder, 'job.yaml');

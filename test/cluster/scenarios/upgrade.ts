@@ -15,10 +15,7 @@ import { thaw } from './install/methods.ts';
 import { specs, sweepSpec, trialSpecs } from './upgrade/jobs.ts';
 import { type Release, releaseOf } from './upgrade/release.ts';
 
-const commits =
-  process.argv.length > 2
-    ? process.argv.slice(2)
-    : ['d6c2b690', 'caf7187', 'f1b0eacd', 'f0e2283d', '1f475663b', '4c32e5420'];
+const commits = process.argv.length > 2 ? process.argv.slice(2) : ['de4aafc5a'];
 const namespace = 'proof-upgrade';
 const today = ['--overlay', path.join(repositoryRoot, 'deploy', 'k8s', 'overlays', 'dev')];
 const secondsMax = 600;
@@ -50,25 +47,22 @@ async function before(release: Release): Promise<void> {
   await release.thaw('upload', 'job.yaml', '-n', namespace);
   await create('FineTuneJob', 'finished', specs.finished);
   await create('FineTuneJob', 'suspended', specs.suspended);
-  if (release.hasSweeps) await create('FineTuneSweep', 'rates', sweepSpec);
+  await create('FineTuneSweep', 'rates', sweepSpec);
   await trains('suspended');
   await suspend('suspended', true);
   const rests = await untilCondition(await readJob(namespace, 'suspended'), 'Suspended', secondsMax);
   await untilCondition(await readJob(namespace, 'finished'), 'Complete', secondsMax);
   say(`one job is finished, and one is suspended at step ${stepOf(rests)}`);
-  if (release.hasSweeps) await when('rates-1', 'pauses', ({ status }) => status?.state === 'Paused');
+  await when('rates-1', 'pauses', ({ status }) => status?.state === 'Paused');
   await create('FineTuneJob', 'training', specs.training);
   say(`one job is training, at step ${stepOf(await trains('training'))}`);
 }
 
-async function update(release: Release): Promise<void> {
+async function update(): Promise<void> {
   await thaw(['k8s', 'install', ...today]);
-  const taken = release.hasOperatorKey
-    ? await trains('training')
-    : await when('training', 'is taken over', ({ status }) => status?.reason === 'NewCredentials');
+  const taken = await trains('training');
   say(`upgraded; at step ${stepOf(taken)}: ${conditionOf(taken, 'Running')?.message}`);
-  if (release.hasSweeps)
-    assert.equal((await readSweep()).status?.completionTime, undefined, 'the sweep must still be running');
+  assert.equal((await readSweep()).status?.completionTime, undefined, 'the sweep must still be running');
   assert.equal((await readJob(namespace, 'suspended')).status?.state, 'Suspended');
   await suspend('suspended', false);
   say(`training resumed at step ${stepOf(await trains('training', stepOf(taken)))}`);
@@ -133,11 +127,11 @@ for (const commit of commits) {
   const changes = watchJobs(namespace);
   try {
     await before(release);
-    await update(release);
+    await update();
     await restartOperator();
     await oldResultAnswers(release);
     for (const [name, spec] of Object.entries(specs)) await sameBits(release, name, spec);
-    if (release.hasSweeps) await sweepEnds(release);
+    await sweepEnds(release);
   } finally {
     changes.stop();
   }

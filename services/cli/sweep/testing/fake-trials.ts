@@ -5,6 +5,7 @@ import path from 'node:path';
 import type { TestContext } from 'node:test';
 import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
+import { savedJobVersion } from '@thaw/coordinator/output/saved-job.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import { unscaled } from '@thaw/graph/output-spec.ts';
@@ -52,7 +53,8 @@ export async function fakeTrials(
     const start: TrialStart = { number: Number(path.basename(out)), hasFile: file !== '', ...JSON.parse(overrides) };
     starts.push(start);
     const jobText = file && (await readFile(file, 'utf8'));
-    if (jobText) await writeFiles('/', { [resultFiles(out).givenJob]: JSON.stringify({ version: 1, jobText }) });
+    if (jobText)
+      await writeFiles('/', { [resultFiles(out).givenJob]: JSON.stringify({ version: savedJobVersion, jobText }) });
     coordinator.send({ claimed: true });
     await coordinator.receive();
     coordinator.send({ ready: true, grpcPort: server.port, pageAddress: `127.0.0.1:${server.port}` });

@@ -16,9 +16,6 @@ import { clusterEnvironment } from '../../kubectl.ts';
 export interface Release {
   /** Contains the tiny model, its images and `job.yaml`. */
   readonly folder: string;
-  readonly hasSweeps: boolean;
-  /** Without an operator key, the upgrade gives running jobs new credentials and pods. */
-  readonly hasOperatorKey: boolean;
   /** Runs the release's command line in `folder`. */
   thaw(...args: readonly string[]): Promise<string>;
   /** Loads its images under the tag of the commit, and installs its operator. */
@@ -38,8 +35,6 @@ export async function releaseOf(commit: string, env: NodeJS.ProcessEnv = {}): Pr
     (await run(path.join(checkout, 'thaw'), args, { cwd: folder, env: { ...clusterEnvironment, ...env } })).stdout;
   return {
     folder,
-    hasSweeps: existsSync(path.join(checkout, 'deploy', 'k8s', 'cluster', 'finetunesweeps.crd.yaml')),
-    hasOperatorKey: existsSync(path.join(checkout, 'services', 'operator', 'objects', 'operator-key.ts')),
     thaw,
     async install() {
       await run(path.join(repositoryRoot, 'test', 'cluster', 'load'), [checkout, commit]);
