@@ -26,6 +26,8 @@ interface Trend {
   readonly stale?: number | undefined;
   /** From 0 for the earliest possible stop to 1 for the latest. */
   readonly lateness?: number | undefined;
+  /** Upper bound on the further epochs that improve the metric. */
+  readonly gainingEpochs?: number;
 }
 
 /** Prior lateness of a job's first stage, which starts with a new head. */
@@ -37,10 +39,11 @@ const laterLateness = 0.25;
 export function expectedSteps(stage: StoppingStage, isFirst: boolean, trend: Trend = {}): number {
   const { advanceOn, stepsPerEpoch, steps } = stage;
   if (!advanceOn) return steps;
-  const { epochsDone, stale, lateness = isFirst ? firstLateness : laterLateness } = trend;
+  const { epochsDone, stale, gainingEpochs = Infinity, lateness = isFirst ? firstLateness : laterLateness } = trend;
   // Without a baseline, the first epoch always counts as an improvement.
   const firstWait = advanceOn.patience + (advanceOn.baseline ? 0 : 1);
   const waiting = stale === undefined ? firstWait : Math.max(1, advanceOn.patience - stale);
   const soonest = waiting + Math.max(0, (advanceOn.minEpochs ?? 1) - (epochsDone || 1));
-  return Math.min(steps, (soonest * stepsPerEpoch) ** (1 - lateness) * steps ** lateness);
+  const latest = Math.min(steps, Math.max(soonest, gainingEpochs + advanceOn.patience) * stepsPerEpoch);
+  return Math.min(steps, (soonest * stepsPerEpoch) ** (1 - lateness) * latest ** lateness);
 }

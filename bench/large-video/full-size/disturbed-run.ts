@@ -49,8 +49,9 @@ export async function disturbedRun(options: ThawOptions, bucket: SimulatedBucket
     ? JSON.parse(await readFile(file, 'utf8'))
     : { readings: [], disturbed: [], peakBytes: {}, downloadedBytes: 0 };
   if (existsSync(resultFiles(out).report)) return record;
-  const args = existsSync(out) ? ['--resume', out] : ['job.yaml', '--trainers', '1', '--out', out];
-  const thaw = await startThaw(['run', ...args], options);
+  const args = existsSync(out) ? ['--resume', out] : ['job.yaml', '--out', out];
+  const trainers = record.disturbed.length > 0 ? 2 : 1;
+  const thaw = await startThaw(['run', ...args, '--trainers', `${trainers}`], options);
   // Ctrl-C reaches the run too, which needs the bucket until it has saved its checkpoint.
   process.once('SIGINT', () => print('stopping; the same command continues this run'));
   const [usage, before] = [watchResourceUsage(thaw), structuredClone(record)];

@@ -140,7 +140,7 @@ it('an autoscaled run scales to the number of trainers that the coordinator reco
   });
   const server = await startGrpcServer('127.0.0.1:0', services, openAccess);
   context.after(() => server.close());
-  const following = await follow(context, `127.0.0.1:${server.port}`, { isAutoscaled: () => true });
+  const following = await follow(context, `127.0.0.1:${server.port}`, { autoscale: { isAutoscaled: () => true } });
   await following.followed;
   assert.deepEqual(isRequested, [3]);
 });
@@ -232,7 +232,7 @@ it('a run returns to its initial trainer count after an autoscaled training stag
       return null;
     },
   });
-  const changes = { isAutoscaled: (stage: number) => stage === 0, trainers: { wanted: 2, min: 1 } };
+  const changes = { autoscale: { isAutoscaled: (stage: number) => stage === 0 }, trainers: { wanted: 2, min: 1 } };
   const { coordinator, followed } = await follow(context, address, changes);
   await followed;
   assert.deepEqual(isRequested, [3, 2]);

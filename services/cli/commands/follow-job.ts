@@ -15,7 +15,7 @@ import { isTerminalPhase, type JobEnd } from '@thaw/results/phase.ts';
 import { readEventLines } from '@thaw/results/run-files.ts';
 import type { Stopping } from '@thaw/terminal/command/signals.ts';
 import { watchJob } from '../job-control/watch-job.ts';
-import { createAutoscaler } from '../processes/autoscaler.ts';
+import { type AutoscaleOptions, createAutoscaler } from '../processes/autoscaler.ts';
 import { processLostError } from '../processes/child.ts';
 import type { Reason } from '../processes/exit-reason.ts';
 import type { LocalRun, LostProcess } from '../processes/local-run.ts';
@@ -37,8 +37,8 @@ export interface FollowOptions {
   readonly stopping: Stopping;
   /** The number of trainers to start, and the minimum that the job needs. */
   readonly trainers: Pick<TrainersOptions, 'wanted' | 'min'>;
-  /** Whether the trainer count follows the coordinator's autoscaling advice during a stage. Default: a fixed count. */
-  readonly isAutoscaled?: (stage: number) => boolean;
+  /** When the trainer count follows the coordinator's autoscaling advice. Default: a fixed count. */
+  readonly autoscale?: Omit<AutoscaleOptions, 'usual'>;
 }
 
 /** How long to wait for the coordinator's diagnosis of a lost process, which is more specific than the exit status. */
@@ -97,10 +97,9 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
     lose,
     ...realTime,
   });
-  const { isAutoscaled, trainers: defaultTrainers } = options;
   const autoscale =
-    isAutoscaled &&
-    createAutoscaler((replicas) => scale(jobs, replicas), { isAutoscaled, usual: defaultTrainers.wanted });
+    options.autoscale &&
+    createAutoscaler((replicas) => scale(jobs, replicas), { ...options.autoscale, usual: options.trainers.wanted });
   const show = (update: JobUpdate__Output): void => {
     if (update.status) isTerminal = isTerminalPhase(update.status.state);
     view.update(update);

@@ -93,7 +93,7 @@ function follow(
     view,
     stopping,
     trainers: trainerCounts,
-    isAutoscaled,
+    autoscale: { isAutoscaled, yieldsToUser: ofJob.autoscale === undefined },
   });
 }
 

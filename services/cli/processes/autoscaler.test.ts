@@ -56,3 +56,23 @@ it('while autoscaling is on, a manually changed trainer count is reset to the re
   };
   assert.deepEqual([askedFor(true), askedFor(false)], [[4, 4], []]);
 });
+
+it('autoscaling that the job has not asked for ends when the user scales the job', () => {
+  const isRequested: number[] = [];
+  const follow = createAutoscaler((replicas) => isRequested.push(replicas), {
+    isAutoscaled: () => true,
+    usual: 1,
+    yieldsToUser: true,
+  });
+  const say = (trainersAsked: number, trainers: number) =>
+    follow({ trainersAsked, progress: { stage: 0 }, advice: { trainers, savedSeconds: 60, limit: 'computing' } });
+  say(1, 4);
+  say(1, 2);
+  say(4, 2);
+  say(2, 1);
+  say(1, 1);
+  assert.deepEqual(isRequested, [4, 2, 1], 'its own requests do not end it, even if they overlap');
+  say(2, 1);
+  say(2, 4);
+  assert.deepEqual(isRequested, [4, 2, 1]);
+});

@@ -8,6 +8,8 @@ export interface AutoscaleOptions {
   readonly isAutoscaled: (stage: number) => boolean;
   /** The trainer count to restore when autoscaling is disabled. */
   readonly usual: number;
+  /** Whether `thaw scale` ends the autoscaling, because the job has not asked for it. */
+  readonly yieldsToUser?: boolean;
 }
 
 interface AdvisedStatus extends Pick<JobStatus__Output, 'advice' | 'trainersAsked'> {
@@ -20,18 +22,25 @@ interface AdvisedStatus extends Pick<JobStatus__Output, 'advice' | 'trainersAske
  */
 export function createAutoscaler(
   scale: (replicas: number) => void,
-  { isAutoscaled, usual }: AutoscaleOptions,
+  { isAutoscaled, usual, yieldsToUser }: AutoscaleOptions,
 ): (status: AdvisedStatus) => void {
   let pendingCount = 0;
   let wasFollowed = false;
+  let hasYielded = false;
+  /** The counts that a status can show unless the user has scaled the job. */
+  let expected: number[] = [];
   return ({ advice, progress, trainersAsked }) => {
+    hasYielded ||= Boolean(yieldsToUser) && expected.length > 0 && !expected.includes(trainersAsked);
+    if (hasYielded) return;
     if (trainersAsked === pendingCount) pendingCount = 0;
+    if (pendingCount === 0) expected = [trainersAsked];
     const isFollowed = isAutoscaled(progress?.stage ?? 0);
     const targetCount = isFollowed ? advice?.trainers : wasFollowed ? usual : undefined;
     // Once the count is restored and no request is pending, only `thaw scale` changes it.
     wasFollowed = isFollowed || (wasFollowed && (trainersAsked !== usual || pendingCount !== 0));
     if (targetCount === undefined || targetCount === trainersAsked || targetCount === pendingCount) return;
     pendingCount = targetCount;
+    expected.push(pendingCount);
     scale(pendingCount);
   };
 }

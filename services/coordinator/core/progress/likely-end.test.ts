@@ -25,3 +25,16 @@ test('a stage with early stopping is expected to run more steps while its valida
   near(likelySteps(after([9, 8, 7, ...new Array(10).fill(2)], 2)), 10 ** 0.9 * 1000 ** 0.1);
   assert.equal(likelySteps({ ...open, left: 5 }), 5);
 });
+
+test('a stage whose gains shrink quickly is expected to stop soon, however many epochs it may take', () => {
+  const advanceOn = { metric: 'loss', mode: 'min', patience: 3, minDelta: 0.001 } as const;
+  const plan = aStage({ advanceOn, stepsPerEpoch: 1, steps: 100 });
+  const epochsLeft = (losses: readonly number[]) => {
+    const epochs = losses.map((loss) => ({ validation: { loss, count: 1 } }));
+    const record = { epochs, plateau: { best: losses.at(-1), stale: 0 } } as unknown as StageRecord;
+    return Math.round(likelySteps({ plan, left: 96, isFirst: true, record }));
+  };
+  // A head on 20,000 clips.
+  assert.equal(epochsLeft([1.7509, 1.5708, 1.5208, 1.5037]), 7);
+  assert.equal(epochsLeft([1.75, 1.7, 1.65, 1.599]), 68);
+});

@@ -21,8 +21,14 @@ export type StepsOf = (stage: OpenStage) => number;
 
 /** Estimates the remaining steps. The more of the recent epochs improved, the later the estimated stop. */
 export const likelySteps: StepsOf = ({ plan, left, isFirst, record }) => {
-  const lateness = (plan.advanceOn && latenessOf(record?.epochs ?? [], plan.advanceOn)) ?? undefined;
-  const trend = { epochsDone: record?.epochsDone, stale: record?.plateau?.stale, lateness };
+  const { advanceOn } = plan;
+  const epochs = record?.epochs.slice(-newestEpochs) ?? [];
+  const values = epochs.map(({ validation }) => validation?.[advanceOn?.metric ?? ''] ?? Number.NaN);
+  const trend = {
+    epochsDone: record?.epochsDone,
+    stale: record?.plateau?.stale,
+    ...(advanceOn && values.length > fewEpochs && trendOf(values, advanceOn)),
+  };
   return expectedSteps({ ...plan, steps: left }, isFirst, trend);
 };
 
@@ -30,15 +36,25 @@ export const likelySteps: StepsOf = ({ plan, left, isFirst, record }) => {
 const newestEpochs = 10;
 const fewEpochs = 3;
 
-/** Estimates when the stage will stop, from 0 (earliest) to 1 (latest). Null if there are too few epochs. */
-function latenessOf(epochs: readonly Pick<StageRecord['epochs'][number], 'validation'>[], rule: AdvanceRule) {
-  const values = epochs.slice(-newestEpochs).map(({ validation }) => validation?.[rule.metric] ?? Number.NaN);
-  if (values.length <= fewEpochs) return null;
+function trendOf(values: readonly number[], rule: AdvanceRule) {
   let [plateau, better]: [PlateauState | null, number] = [null, 0];
-  for (const value of values) {
+  const bests = values.map((value) => {
     plateau = nextPlateau(rule, plateau, value);
     if (plateau.stale === 0) better += 1;
-  }
+    return plateau.best;
+  });
   // The first epoch has none before it, and always counts as an improvement.
-  return 0.1 + (0.8 * (better - 1)) / (values.length - 1);
+  return { lateness: 0.1 + (0.8 * (better - 1)) / (values.length - 1), gainingEpochs: gainingEpochs(bests, rule) };
+}
+
+/** Gains shrink more slowly than geometrically, so they are given this many times as long. */
+const decayMargin = 2;
+
+/** The epochs until shrinking gains fall below `minDelta`. Infinite if they do not shrink, or any gain counts. */
+function gainingEpochs(bests: readonly number[], { minDelta }: AdvanceRule): number {
+  const span = (bests.length - 1) >> 1;
+  const [first = 0, middle = 0, last = 0] = [2, 1, 0].map((spans) => bests.at(-1 - spans * span));
+  const [earlier, later] = [Math.abs(middle - first) / span, Math.abs(last - middle) / span];
+  if (!(later > 0 && later < earlier)) return Number.POSITIVE_INFINITY;
+  return Math.max(0, (decayMargin * span * Math.log(later / minDelta)) / Math.log(earlier / later));
 }
