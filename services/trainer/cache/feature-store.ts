@@ -41,6 +41,8 @@ export interface PrefetchControl {
 
 const copyBytesMax = 32 * 2 ** 20;
 const copyRowsMax = 4096;
+/** Decoding a compact copy takes far longer than reading it from the disk, so only a small set is kept in memory too. */
+const compactCopyBytesMax = 64 * 2 ** 20;
 
 export class FeatureStore {
   readonly memory: MemoryRows;
@@ -201,8 +203,11 @@ export class FeatureStore {
     const fitsShared = (await shared?.reserve(keyed, this.#retained)) ?? false;
     if (purpose === 'sharing') return;
     const fitsDisk = isSharedLocal ? fitsShared : await this.#reserveLocal(keyed, current.length, purpose);
-    const rowsMax = ({ rowBytes }: Level): number | undefined => (fitsDisk ? duplicateBytesMax / rowBytes : undefined);
-    this.memory.reserveLevels(demands.map(({ level, refs }) => ({ level, refs: refs.slice(0, rowsMax(level)) })));
+    const inMemory = ({ level, refs }: Demand): Demand => {
+      const isLeftOnDisk = level.isCopy && refs.length * level.rowBytes > compactCopyBytesMax;
+      return { level, refs: isLeftOnDisk ? [] : refs.slice(0, duplicateBytesMax / level.rowBytes) };
+    };
+    this.memory.reserveLevels(fitsDisk ? demands.map(inMemory) : demands);
   }
 
   get sharedRoom(): SharedRoom {

@@ -15,7 +15,7 @@ const refsUpTo = (length: number) => Array.from({ length }, (_, index) => copyRe
 const unpaced = () => ({ signal: new AbortController().signal, pause: async () => undefined });
 
 /** A store whose shared tier has `rows` rows. Its reads are counted, and wait for `link.free`. */
-async function aStore(context: TestContext, rows: number, diskBytes = 1e9) {
+async function aStore(context: TestContext, rows: number, diskBytes = 1e9, memoryBytes = 0) {
   const link = { reads: 0, free: Promise.resolve() };
   const options = {
     origin: { check: 'a'.repeat(32), machine: 'a'.repeat(32) },
@@ -29,7 +29,7 @@ async function aStore(context: TestContext, rows: number, diskBytes = 1e9) {
     return remote.read(...args);
   };
   const store = new FeatureStore({
-    memory: memoryRows(0),
+    memory: memoryRows(memoryBytes),
     local: new PackTier({ ...options, store: packFolder(await temporaryFolder(context), () => diskBytes) }),
     shared: new PackTier({ ...options, store: { ...remote, read } }),
     keyOf: ({ index }) => String(index).padStart(32, '0'),
@@ -79,4 +79,14 @@ it('a background copy waits while a step reads from the shared store', async (co
   await step;
   while (onDisk().length < refs.length) await turn();
   await store.flush();
+});
+
+it('a large set of compact copies takes no memory if it fits on the disk', async (context) => {
+  const large = { ...level, key: 'd'.repeat(64), rowBytes: 2 ** 20 };
+  const roomFor = async (rows: number, diskBytes: number) => {
+    const { store } = await aStore(context, 0, diskBytes, 1e9);
+    await store.reserve([{ level: large, refs: refsUpTo(rows) }], [], 'training');
+    return store.memory.roomFor(large);
+  };
+  assert.deepEqual([await roomFor(10, 1e9), await roomFor(100, 1e9), await roomFor(100, 1e7)], [10, 0, 100]);
 });
