@@ -162,7 +162,7 @@ export function rawOutput(sources: readonly Source[]): string[] {
 
 /** The entry points of npm scripts, launchers and users. */
 const program =
-  /^(services\/([^/]+\/main|api\/index)|test\/(sim|gpu|e2e\/chaos|support\/job-host)\/main|test\/.+\.(parity|cluster|gpu|check)|test\/cluster\/scenarios\/[^/]+|bench\/main|scripts\/[^/]+)\.ts$/;
+  /^(services\/([^/]+\/main|api\/index)|test\/(sim|gpu|e2e\/chaos|support\/job-host)\/main|test\/releases\/record|test\/.+\.(parity|cluster|gpu|check)|test\/cluster\/scenarios\/[^/]+|bench\/main|scripts\/[^/]+)\.ts$/;
 
 /** Returns unreachable files, and production code that only tests reach. */
 export function deadFiles(sources: readonly Source[]): string[] {
