@@ -111,7 +111,7 @@ async function readStatus(out: string, last: Reading | undefined, thaw: ThawProc
     text: `${activity}, step ${progress.step}`,
     phaseSecondsLeft: operation === 'Training' || phase === named ? progress.phaseRemainingSeconds : 0,
     secondsLeft: progress.remainingSeconds,
-    share: isInStage ? progress.stepInEpoch / progress.stepsInEpoch : samplesDone / samplesPlanned,
+    share: phase === 'first pass' ? samplesDone / samplesPlanned : progress.stepInEpoch / progress.stepsInEpoch,
   };
 }
 

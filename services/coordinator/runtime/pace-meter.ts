@@ -3,6 +3,7 @@
 
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { searchStepOf } from '../core/extraction/head-search.ts';
+import { warmupStep } from '../core/progress/forecast.ts';
 import {
   type History,
   limitingResource,
@@ -75,8 +76,7 @@ export function paceMeter(): PaceMeter {
       return {
         rowsPerSecond: pass.rowsPerSecond,
         computeSecondsPerRow: pass.computeSecondsPerRow,
-        // A stage's first step takes longer than those after it.
-        stepSeconds: meanStepSeconds(members, state.generation?.number ?? 0, state.cursor.stageFirstStep),
+        stepSeconds: meanStepSeconds(members, state.generation?.number ?? 0, warmupStep(state)),
         secondsInStep: secondsInStep(members),
         limit: limitingResource(members),
         passDoubling: passDoubling(ratesByTrainers, group.trainers),

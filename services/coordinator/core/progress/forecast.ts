@@ -31,11 +31,11 @@ const exportSecondsMin = 1;
 /** `now` is wall time in milliseconds. */
 export function forecast(state: JobState, beats: Beats, now: number, pace: Pace = noPace): Forecast {
   const position = positionOf(state, beats);
-  const { betweenSeconds, stageFirstStep } = state.cursor;
-  // A new trainer group has no mean yet, and a stage's first step takes longer than those after it.
+  const [{ betweenSeconds }, slowStep] = [state.cursor, warmupStep(state)];
+  // A new trainer group has no mean yet.
   const stepSeconds =
-    pace.stepSeconds || Math.max(0, ...beats.map((beat) => (beat.step > stageFirstStep ? beat.stepSeconds : 0)));
-  const firstStepSeconds = beats.find(({ step }) => step === stageFirstStep && step === position.step)?.stepSeconds;
+    pace.stepSeconds || Math.max(0, ...beats.map((beat) => (beat.step > slowStep ? beat.stepSeconds : 0)));
+  const firstStepSeconds = beats.find(({ step }) => step === slowStep && step === position.step)?.stepSeconds;
   const estimated = partTimes(state, { ...pace, ...position, stepSeconds, firstStepSeconds, betweenSeconds });
   const measured = isPassDue(state) ? measuredPass(state, beats, { ...pace, ...position }) : measuredFill(state, beats);
   // A finished extraction took no longer than was spent on it, however far off its estimate is.
@@ -61,6 +61,11 @@ export function forecast(state: JobState, beats: Beats, now: number, pace: Pace 
     stepSeconds: stepSeconds || (firstStepSeconds ?? 0),
     evaluationRate: sumOf(evaluating(state, beats).map(({ done, phaseSeconds }) => done && done / phaseSeconds)),
   };
+}
+
+/** The first step of a stage or of a trainer group includes loading and compilation, so it does not show the speed. */
+export function warmupStep({ cursor, generation }: JobState): number {
+  return Math.max(cursor.stageFirstStep, generation?.firstStep ?? 0);
 }
 
 interface FeatureTime {

@@ -22,7 +22,7 @@ export interface Measurements {
   readonly stepShare: number;
   /** The mean time of the latest steps of the current stage; 0 if there are none. */
   readonly stepSeconds: number;
-  /** The time of the stage's first step, while it is the only one. It may include compilation, so it is an upper bound. */
+  /** The time of the first step of the stage or trainer group, while it is the only one. It may include compilation, so it is an upper bound. */
   readonly firstStepSeconds?: number | undefined;
   /** The frozen layers' compute time for one row of the first stage; 0 if none was computed. */
   readonly computeSecondsPerRow: number;

@@ -7,6 +7,7 @@ import { thawProto } from '@thaw/proto/load.ts';
 import { aHello, aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import { training } from '../../testing/driver-actions.ts';
 import type { JobState, TestResult } from '../state/state.ts';
+import { forecast } from './forecast.ts';
 import { jobProgress, jobStatus, metricsBySplit } from './status.ts';
 
 /** The progress as whoever asks the coordinator gets it. */
@@ -148,6 +149,15 @@ it("the job's throughput follows the latest step until its trainer group has a m
   const speedAfter = (step: number) =>
     jobProgress(training(2).state, [aBeat({ step, stepSeconds: 5 })], 0).outlook?.samplesPerSecond;
   assert.deepEqual([0, 1, 2].map(speedAfter), [0, 5, 5]);
+});
+
+it('the slow first step of a new trainer group does not lengthen the time left', () => {
+  const { state } = training(2);
+  const regrouped = { ...state, generation: state.generation && { ...state.generation, firstStep: 2 } };
+  const leftAfter = (step: number, stepSeconds: number) =>
+    forecast(regrouped, [aBeat({ step, stepSeconds })], 0).secondsLeft;
+  assert.equal(leftAfter(2, 500), leftAfter(2, 50));
+  assert.ok(leftAfter(3, 500) > 5 * leftAfter(3, 50));
 });
 
 it("the status shows the last epoch's loss and accuracy if trainers have reported no current values", () => {
