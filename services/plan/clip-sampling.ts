@@ -1,5 +1,6 @@
 // Completes a video job's temporal sampling from the durations of a few training videos.
 
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { fileLocation, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
@@ -15,6 +16,7 @@ import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { coverageWarning, defaultSampling, needsDurations } from '@thaw/tasks/modalities/clips/default-sampling.ts';
+import { rejectAssumedRate } from '@thaw/tasks/modalities/clips/frame-rate.ts';
 import { type ClipSettings, clipSizeOf, type StatedSampling } from '@thaw/tasks/modalities/clips/settings.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { pMapIterable } from 'p-map';
@@ -22,6 +24,8 @@ import { pMapIterable } from 'p-map';
 export interface SamplingOptions extends Pick<RuleContext, 'trace'> {
   /** Returns the result of typicalSeconds(). Absent if there is no dataset. */
   readonly seconds?: (() => Promise<number | undefined>) | undefined;
+  /** Returns the result of hasFrameFolders(). Absent if there is no dataset. */
+  readonly areFrames?: (() => Promise<boolean>) | undefined;
 }
 
 /** Fills in `sampling` and `segments` for a task on clips. */
@@ -37,6 +41,7 @@ export async function withSampling(
   const isMeasured = needsDurations(input, facts) && spec.repeat === undefined && takesSegments(source);
   const fitted: StatedSampling = defaultSampling(input, {
     ...facts,
+    areFrames: await options.areFrames?.(),
     seconds: isMeasured ? await options.seconds?.() : undefined,
   });
   return applyRules(samplingRules, spec, { spec, fitted, trace: options.trace });
@@ -48,13 +53,26 @@ function takesSegments({ graph, isInflated, transformersConfig, preprocessing = 
   return isImageModel || transformersConfig !== undefined || 'frames' in preprocessing;
 }
 
+/** A split has either videos or folders of frames. */
+export function hasFrameFolders({ manifest }: IndexedDataset): boolean {
+  return Object.values(manifest.sets).some(({ paths }) => isFrameFolder(paths.at(0)));
+}
+
+/** Throws DataInvalid if the job would have to assume the frame rate of its samples. */
+export function requireFrameRates({ model }: ResolvedJob, data: IndexedDataset): void {
+  if (!hasFrameFolders(data)) return;
+  const hasTimeRanges = data.manifest.sets.train.timeRanges !== undefined;
+  rejectAssumedRate({ location: 'spec.data.source', preprocessing: model.preprocessing, hasTimeRanges });
+}
+
 const measuredVideosMax = 16;
 const concurrentVideosMax = 4;
 
 /** Returns the upper quartile of the durations of evenly spaced training samples, or undefined if none has one. */
 export async function typicalSeconds({ manifest, root, remote }: IndexedDataset): Promise<number | undefined> {
-  const { clipDecoding } = await import('@thaw/tasks/modalities/clips/clip-decoding.ts');
   const { train } = manifest.sets;
+  if (isFrameFolder(train.paths.at(0))) return undefined;
+  const { clipDecoding } = await import('@thaw/tasks/modalities/clips/clip-decoding.ts');
   const objects = remote && withFaultsAsBadSamples(remote, manifest);
   const ifBad = (thrown: unknown) => (thrown instanceof BadSample ? undefined : Promise.reject(thrown));
   const secondsOf = async (index: number): Promise<number | undefined> => {

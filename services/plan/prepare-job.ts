@@ -38,7 +38,14 @@ import { defaultFormats } from '@thaw/models/require-formats.ts';
 import { pretrainedOutputs } from '@thaw/models/sources/pretrained-head.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { buildTrainableModel, type TrainableModel } from './build-model.ts';
-import { measuredSeconds, type SamplingOptions, samplingWarnings, typicalSeconds } from './clip-sampling.ts';
+import {
+  hasFrameFolders,
+  measuredSeconds,
+  requireFrameRates,
+  type SamplingOptions,
+  samplingWarnings,
+  typicalSeconds,
+} from './clip-sampling.ts';
 import { centerCropOf, cropWarnings } from './crop-warnings.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
 import { isTransformer } from './learning-rate-warnings.ts';
@@ -116,7 +123,8 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   const videos = async (): Promise<IndexedDataset> => (dataset ??= await index());
   const measure = async () => (stored ? stored.clipSeconds : typicalSeconds(await videos()));
   const countTrainSamples = async () => sampleCounts((await videos()).manifest).train;
-  const sampling: SamplingOptions = { trace, seconds: () => (seconds ??= measure()) };
+  const areFrames = async () => hasFrameFolders(await videos());
+  const sampling: SamplingOptions = { trace, seconds: () => (seconds ??= measure()), areFrames };
   const pinned = architecture && {
     settings: architecture.preprocessing,
     poolsMean: architecture.cut.endsWith('mean_tokens'),
@@ -136,6 +144,7 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   const completed = withRecipe(parsed, pretrained, { ...factsOf(spec, pretrained, cut), hasTensorflow, trace });
   const resolved = resolveJob(completed.parsed, completed.facts, overrides);
   const job = architecture ? { ...resolved, model: inheritedModel(resolved.model, architecture) } : resolved;
+  if (!stored) requireFrameRates(job, data);
   const model = await buildTrainableModel(
     { parsed, job, pretrained },
     { classes: cut.data.manifest.classes, baseDirectory: baseDir },

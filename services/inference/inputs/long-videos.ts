@@ -2,9 +2,11 @@
 
 import { statSync } from 'node:fs';
 import type { FileSeconds } from '@thaw/common/data/duration-cache.ts';
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { spread } from '@thaw/datasets/formats/shared/typical.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
 import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
+import { rejectAssumedRate } from '@thaw/tasks/modalities/clips/frame-rate.ts';
 import { type ClipSampling, samplingText, totalFrames } from '@thaw/tasks/modalities/clips/sampling.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
@@ -25,12 +27,18 @@ const frameSeconds = 0.25;
 /** Reading a duration can take an ffmpeg run, so only this many of the largest files are read, and as many others. */
 const measuredFiles = 32;
 
-/** Checks time ranges and local files now, and objects when they are downloaded. */
+/**
+ * Checks time ranges and local files now, and objects when they are downloaded. Throws DataInvalid for a folder of
+ * frames, which has no duration, if the model needs one.
+ */
 export async function watchVideoLengths(
   { world, buckets, downloads }: InferenceContext,
   samples: readonly NamedFile[],
   model: ClipModel,
 ): Promise<void> {
+  for (const { name, file, timeRange } of samples)
+    if (isFrameFolder(file))
+      rejectAssumedRate({ location: name, preprocessing: model.preprocessing, hasTimeRanges: timeRange !== undefined });
   if (modalityOf(model.task) !== clipModality) return;
   const { clipDecoding } = await import('@thaw/tasks/modalities/clips/clip-decoding.ts');
   let hasWarned = false;
@@ -41,7 +49,7 @@ export async function watchVideoLengths(
     writeText(world.stderr, `warning: ${plainText(name)} ${warning}\n`);
   };
   for (const sample of samples) check(sample, sample.timeRange?.end);
-  const unknown = samples.filter(({ timeRange }) => timeRange?.end === undefined);
+  const unknown = samples.filter(({ file, timeRange }) => timeRange?.end === undefined && !isFrameFolder(file));
   const sizes = Float64Array.from(
     unknown,
     (one) => (one.piece ?? buckets.objectOf(one))?.bytes ?? sizeOnDisk(one.file),

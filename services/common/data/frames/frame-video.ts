@@ -1,13 +1,13 @@
 // Wraps JPEG or PNG frames in an AVI container without re-encoding them. The bytes are part of a dataset's digest, so
 // this layout must not change.
 
-/** The frame rate that extracted frames are assumed to have. */
-const framesPerSecond = 25;
+/** The container's nominal frame rate. Sampling must not depend on it. */
+export const frameFolderRate = 25;
 /** The frames that a default clip spans. A shorter sequence is slowed down to that duration, so it fills a clip. */
 const framesMin = 32;
 
 export function frameVideoSeconds(frames: number): number {
-  return Math.max(frames, framesMin) / framesPerSecond;
+  return Math.max(frames, framesMin) / frameFolderRate;
 }
 
 /** Bytes of the container that precede the first frame or follow the last, and that each frame adds. */
@@ -22,7 +22,7 @@ export function frameVideoBytes(sizes: readonly number[]): number {
 export function frameVideo(frames: readonly Uint8Array[], format: 'jpeg' | 'png'): Buffer {
   const { length } = frames;
   const codec = format === 'png' ? 'MPNG' : 'MJPG';
-  const [rate, scale] = [framesPerSecond * Math.min(length, framesMin), framesMin];
+  const [rate, scale] = [frameFolderRate * Math.min(length, framesMin), framesMin];
   const [hasIndex, isKeyFrame, onePlaneOf24Bits] = [0x10, 0x10, 0x18_0001];
   const mainHeader = words(Math.round((1e6 * scale) / rate), 0, 0, hasIndex, length, 0, 1, 0, 0, 0, 0, 0, 0, 0);
   const streamHeader = words('vids', codec, 0, 0, 0, scale, rate, 0, length, 0, 0, 0, 0, 0);

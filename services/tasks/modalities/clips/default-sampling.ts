@@ -18,6 +18,8 @@ export interface SamplingFacts {
   readonly frames?: number | undefined;
   /** The duration of the longer training videos; absent if it is unknown, or must not affect the choice. */
   readonly seconds?: number | undefined;
+  /** Whether the samples are folders of frames, which have no frame rate. */
+  readonly areFrames?: boolean | undefined;
 }
 
 /** Whether the durations affect the fields that defaultSampling() fills in. */
@@ -30,7 +32,7 @@ export function defaultSampling(input: StatedSampling, facts: SamplingFacts): St
   const { stated = {}, seconds = 0 } = facts;
   if (stated.frames !== undefined || input.sampling === 'center') return {};
   const isSegmented = input.segments === undefined ? seconds > shortSecondsMax : input.segments > 1;
-  const usual = stated.sampling ?? (isSegmented ? 'dense' : 'uniform');
+  const usual = facts.areFrames ? 'uniform' : (stated.sampling ?? (isSegmented ? 'dense' : 'uniform'));
   const sampling = input.sampling ?? (input.framesPerSecond === undefined ? usual : 'dense');
   const frames = input.frames ?? facts.frames ?? clipDefaults.frames;
   const clipSeconds = frames / (input.framesPerSecond ?? stated.framesPerSecond ?? clipDefaults.framesPerSecond);
