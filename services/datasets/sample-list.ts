@@ -15,6 +15,8 @@ export interface SampleListing {
   readonly areParts?: true;
   /** Set if each sample is a text pair, encoded by joinQuestion(). */
   readonly arePairs?: true | undefined;
+  /** The labels that have a 0/1 column or a position in multi-hot vectors. The table has no value for any other label. */
+  readonly labelColumns?: readonly string[] | undefined;
 }
 
 export interface ListedSample {
@@ -73,6 +75,8 @@ export interface SourceTable {
 export class SampleList implements Column<ListedSample>, LabelColumn {
   /** Ids of listed samples whose files are missing. */
   readonly missing: string[] = [];
+  /** The classes of those samples, apart from held-out ones. Only tables and split files record them. */
+  missingClasses: string[] = [];
   /** Where missing files were looked for, as a phrase to follow "searched". */
   searched: string | undefined;
   /** Rows that are skipped because they are invalid or lack a required value. */
@@ -207,6 +211,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   /** Renames labels. */
   rename(nameOf: (label: string) => string): void {
     this.#labels.names = this.#labels.names.map(nameOf);
+    this.missingClasses = this.missingClasses.map(nameOf);
   }
 
   /** Merges class or group names that differ only in Unicode normalization, whitespace or invisible characters. */

@@ -6,6 +6,7 @@ import { mayRepeat } from '@thaw/common/text/text-key.ts';
 import { SampleList, type SampleListing } from '../sample-list.ts';
 import { mergeClasses } from './annotations/classes/remap-classes.ts';
 import { requireSameKeypoints } from './annotations/keypoints/resolve-skeleton.ts';
+import { requireLabelColumns } from './tags/label-coverage.ts';
 
 export interface ListingPart {
   /** The split or file, for messages. */
@@ -22,6 +23,10 @@ export function mergeListings(root: string, parts: readonly ListingPart[], field
   const samples = new SampleList(root);
   for (const part of parts) append(samples, part, field);
   if (parts.length > 1) requireDisjoint(samples, field);
+  const required = { labels: samples.annotationClasses, owner: 'the other tables' };
+  for (const { name, listing } of parts) requireLabelColumns(listing, { ...required, location: `${field}: ${name}` });
+  const columns = parts.map(({ listing }) => listing.labelColumns).filter((names) => names !== undefined);
+  const labelColumns = columns[0]?.filter((name) => columns.every((names) => names.includes(name)));
   // Splits with the same columns produce the same warnings.
   const warnings = [...new Set(parts.flatMap(({ listing }) => listing.warnings))];
   const inAll = (what: string, has: (listing: SampleListing) => unknown): boolean => {
@@ -36,7 +41,13 @@ export function mergeListings(root: string, parts: readonly ListingPart[], field
   if (parts.every(({ set }) => !set)) inAll('a split column', (listing) => listing.samples.at(0)?.set);
   const arePairs = inAll('text pairs', (listing) => listing.arePairs);
   const areParts = parts.every(({ listing }) => listing.areParts);
-  return { samples, warnings, ...(areParts && { areParts }), ...(arePairs && { arePairs }) };
+  return {
+    samples,
+    warnings,
+    ...(labelColumns && { labelColumns }),
+    ...(areParts && { areParts }),
+    ...(arePairs && { arePairs }),
+  };
 }
 
 function append(samples: SampleList, { name, listing, set, idOf }: ListingPart, field: string): void {
@@ -53,6 +64,7 @@ function append(samples: SampleList, { name, listing, set, idOf }: ListingPart, 
   samples.searched ??= part.searched;
   samples.segmentCount += part.segmentCount;
   for (const id of part.missing) samples.missing.push(idOf(id));
+  if ((set ?? 'train') === 'train') samples.missingClasses = samples.missingClasses.concat(part.missingClasses);
   for (const one of part.lacking) samples.lacking.push({ ...one, id: idOf(one.id) });
   for (const one of part.misplaced) samples.misplaced.push({ ...one, id: idOf(one.id) });
 }

@@ -32,7 +32,7 @@ const flagsMin = 3;
  * Returns null unless the table is clearly multi-label.
  */
 export function guessTags(list: CsvRows, of: TableOptions): GuessedTags | null {
-  const { columns = of.columns, ...labelled } = withLabelColumn(list, of);
+  const { columns = of.columns, ...labelled } = withLabelColumn(list, { ...of, needsPositives: true });
   const flags = list.header.length - labelled.header.length + 1;
   // Roboflow's multi-label export has this name.
   if (flags > 1) return flags >= flagsMin || path.basename(of.file) === '_classes.csv' ? {} : null;

@@ -6,9 +6,17 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { isSampleFile } from '../data-path.ts';
-import { accountForTask, isSubmitted, taskFields } from '../label-studio/account-task.ts';
+import { accountForTask, taskFields } from '../label-studio/account-task.ts';
+import {
+  agreedRecords,
+  agreedResults,
+  agreedValues,
+  submittedResults,
+  valueIn,
+} from '../label-studio/agreed-results.ts';
 import { jsonFileNames, objectsOf } from '../records/json-objects.ts';
 import { textOf } from '../records/read-text.ts';
+import { tieError } from '../shared/votes.ts';
 import type { ListedSegment, ListedVideo, SegmentSource } from './listed-video.ts';
 import { segmentFormat } from './segment-format.ts';
 
@@ -27,7 +35,9 @@ export const labelStudio = segmentFormat(
     const videos: ListedVideo[] = [];
     let [unlabeled, areTasks, areLabels, usesDefaultFps] = [0, false, false, false];
     const tasks = [...objectsOf(text, file, source)];
-    for (const { object, line, position } of tasks) {
+    const ties: (typeof tasks)[number][] = [];
+    for (const task of agreedRecords(tasks, (tied) => ties.push(tied))) {
+      const { object, line, position } = task;
       areTasks ||= Array.isArray(object.annotations) && isFields(object.data);
       const values = valuesIn(object);
       if (values === null) {
@@ -39,19 +49,24 @@ export const labelStudio = segmentFormat(
       if (name === null) return null;
       const rate = rateNames.map((one) => Number(data[one])).find((one) => one > 0);
       const timeline = { rate: rate ?? defaultFps, position: `${path.basename(file)}:${position ?? line}` };
-      const segments = values.flatMap((value) => segmentsIn(value, timeline));
-      areLabels ||= segments.length > 0;
+      const isSegment = (value: Fields): boolean => segmentsIn(value, timeline).length > 0;
+      areLabels ||= values.some(isSegment);
+      const results = agreedResults(object, (result) => isSegment(valueIn(result)));
+      const agreed = results ? agreedValues(results) : values;
       usesDefaultFps ||= rate === undefined && values.some(({ ranges }) => Array.isArray(ranges));
-      videos.push({ name, line, segments });
+      if (agreed) videos.push({ name, line, segments: agreed.flatMap((value) => segmentsIn(value, timeline)) });
+      else ties.push(task);
     }
     if (areTasks && !areLabels) {
       const found = `${plural(videos.length + unlabeled, 'Label Studio task')} but no action segment`;
       const expected = 'expected TimelineLabels regions on a video, or Labels regions on its audio';
       throw new ThawError('DataInvalid', `${file}: found ${found}; ${expected}`);
     }
-    if (!areLabels) return null;
+    if (!areLabels && !ties.some(({ object }) => hasTimeline(object))) return null;
+    for (const { line, position = line } of ties)
+      source.ledger.rejectRow({ file, line: position }, tieError(`${file}:${position}`));
     for (const { object, line, position } of tasks) accountForVideo(object, `${file}:${position ?? line}`, source);
-    source.ledger.describe({ labels: 'the first annotation of each task' });
+    source.ledger.describe({ labels: 'the annotations of each task' });
     return { videos, misplaced: [], warnings: usesDefaultFps ? [defaultFpsWarning] : [] };
   },
   hasTimeline,
@@ -95,14 +110,12 @@ function hasTimeline(task: Fields): boolean {
   return (valuesIn(task) ?? []).some((value) => Array.isArray(value.ranges) && Array.isArray(value.timelinelabels));
 }
 
-/** Returns a task's annotation values; null if it is unannotated. JSON-MIN stores them next to the data fields. */
+/** Returns the values of all annotators; null if it is unannotated. JSON-MIN stores them next to the data fields. */
 function valuesIn(task: Fields): Fields[] | null {
   const { annotations } = task;
   if (!Array.isArray(annotations)) return Object.values(task).filter(Array.isArray).flat().filter(isFields);
-  const done: unknown = annotations.find(isSubmitted);
-  if (!isFields(done)) return null;
-  const results: unknown[] = Array.isArray(done.result) ? done.result : [];
-  return results.flatMap((result) => (isFields(result) && isFields(result.value) ? [result.value] : []));
+  const submitted = submittedResults(task);
+  return submitted.length === 0 ? null : submitted.flat().flatMap(({ value }) => (isFields(value) ? [value] : []));
 }
 
 interface Timeline {

@@ -10,6 +10,7 @@ import { identifiersIn, wordsIn } from '@thaw/tasks/modalities/texts/word-segmen
 import { SampleList } from '../../sample-list.ts';
 import type { DataPath } from '../data-path.ts';
 import { classNameWarnings } from '../folders/class-names.ts';
+import { agreedRecords } from '../label-studio/agreed-results.ts';
 import { entityTasks } from '../label-studio/write-tasks.ts';
 import { type LabelWriter, labelOf, type SuggestedSample } from '../label-writer.ts';
 import { jsonFileNames } from '../records/json-objects.ts';
@@ -19,6 +20,7 @@ import { textOf } from '../records/read-text.ts';
 import { recordSplits } from '../records/record-roles.ts';
 import { accountForOwnSplit, type SplitFile, splitFileFormat } from '../records/split-files.ts';
 import type { ReaderOptions, SampleFormat, SampleReadOptions } from '../sample-format.ts';
+import { tieError } from '../shared/votes.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import { type AlignedText, EntityAligner } from './align-entities.ts';
 import type { ListedText } from './listed-text.ts';
@@ -136,7 +138,10 @@ async function readAll(
   const { ledger } = options;
   const text = parquetFileNames.test(file) ? null : await textOf(file, options);
   if (text === null || (!isTagged(text) && (jsonFileNames.test(file) || /^\s*[[{]/.test(text)))) {
-    const records = [...(await readRecords(file, { ...options, text, expected: expectedObject }))];
+    const listed = await readRecords(file, { ...options, text, expected: expectedObject });
+    const records = agreedRecords(listed, ({ line, position = line }) =>
+      ledger.rejectRow({ file, line: position }, tieError(`${file}:${position}`)),
+    );
     const found = records.map(({ object, line, position = line }) =>
       ledger.parseRow({ file, line: position }, () => parseEntityObject(object, { file, line }, options)),
     );

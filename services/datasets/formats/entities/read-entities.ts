@@ -8,9 +8,11 @@ import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { InputLedger, type KnownFields } from '../accounting/input-ledger.ts';
 import { isMetadataField } from '../accounting/metadata.ts';
 import { accountForTask, type TaskPosition } from '../label-studio/account-task.ts';
+import { agreedResults, agreedValues, submittedResults } from '../label-studio/agreed-results.ts';
 import { roleFields, rolesOf } from '../records/record-roles.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 import { numberIn } from '../shared/cell-values.ts';
+import { tie, tieError } from '../shared/votes.ts';
 import type { ListedEntity, ListedText } from './listed-text.ts';
 import type { TaggedWords } from './read-tags.ts';
 
@@ -21,9 +23,10 @@ export const expectedObject =
 export function hasEntities(object: Fields): boolean {
   const { tokens, tags, text, entities } = fieldsIn(object);
   if (tokens) return Array.isArray(tags);
+  if (entities === tie) return typeof text === 'string';
   if (typeof text !== 'string' || !Array.isArray(entities)) return false;
   // A text without entities could be NER data, unless it has other kinds of Label Studio results.
-  if (entities.length === 0 && (resultOf(object)?.length ?? 0) > 0) return false;
+  if (entities.length === 0 && submittedResults(object).flat().length > 0) return false;
   return entities.every((one) => entityOf(one) !== null);
 }
 
@@ -88,7 +91,8 @@ function accountFor(
     accountForTask(object, ({ value }) => hasLabels(value), options);
     ledger.useFields(object.data, { used }, location);
   } else ledger.useFields(object, { used: [...used, ...roleFields(options)], metadata }, location);
-  for (const one of [entities].flat().filter(isFields)) ledger.useFields(one, entityFields, location);
+  for (const one of Array.isArray(entities) ? entities.filter(isFields) : [])
+    ledger.useFields(one, entityFields, location);
 }
 
 /**
@@ -114,6 +118,7 @@ export function parseEntityObject(
   }
   if (typeof text !== 'string')
     return refuse('an object without a text (name its field in data.columns: {text: NAME})');
+  if (entities === tie) throw tieError(`${file}:${line}`);
   if (!Array.isArray(entities)) return refuse('a text without entities');
   const names = entities.map((one: unknown) => entityOf(one) ?? refuse(`the entity ${JSON.stringify(one)}`));
   return { line, ...roles, text, names, counting: offsetUnitOf(object) };
@@ -129,8 +134,7 @@ function offsetUnitOf({ label, entities }: Fields): OffsetConvention {
 /** Whether a text was rejected or ignored in Prodigy, or has only canceled annotations in Label Studio. */
 function isSkipped(object: Fields): boolean {
   if (object.answer === 'reject' || object.answer === 'ignore') return true;
-  const given = annotationsOf(object);
-  return given !== undefined && !given.some(isSubmitted);
+  return annotationsOf(object) !== undefined && submittedResults(object).length === 0;
 }
 
 function annotationsOf({ annotations, completions }: Fields): Fields[] | undefined {
@@ -138,21 +142,11 @@ function annotationsOf({ annotations, completions }: Fields): Fields[] | undefin
   return Array.isArray(given) ? given : undefined;
 }
 
-const isSubmitted = ({ was_cancelled: wasCancelled }: Fields): boolean => wasCancelled !== true;
-
-/**
- * Returns the entities of the first annotation in a Label Studio export. Other results, such as relations,
- * are reported.
- */
-function labelStudioEntities(object: Fields): unknown[] | undefined {
-  return resultOf(object)
-    ?.map(({ value }) => value)
-    .filter(hasLabels);
-}
-
-function resultOf(object: Fields): Fields[] | undefined {
-  const result = annotationsOf(object)?.find(isSubmitted)?.result;
-  return Array.isArray(result) ? result : undefined;
+/** Returns the entities that a task's annotators agree on, or `tie`. Other results, such as relations, are reported. */
+function labelStudioEntities(object: Fields): unknown {
+  const hasResults = annotationsOf(object)?.some((one) => isFields(one) && Array.isArray(one.result));
+  const results = hasResults ? agreedResults(object, ({ value }) => hasLabels(value)) : null;
+  return results ? (agreedValues(results) ?? tie) : undefined;
 }
 
 /** Returns the entities of a JSON-MIN export, which has one user-named field for each control that was used. */

@@ -144,7 +144,7 @@ test('train, val and test folders are read as splits, not as classes', async (co
       'test test/ill/1.png, train train/ill/1.png, validation val/ill/1.png',
     ],
     [sets(['TrainImages', 'TestImages'], ['cat', 'dog']), 'test TestImages/cat/1.png, train TrainImages/cat/1.png'],
-    [{ 'training_set/1.png': '', 'test_set/1.png': '', 'bus/1.png': '' }, ''],
+    [{ 'training_set/1.png': '', 'crash_test/1.png': '', 'bus/1.png': '' }, ''],
     [sets(['train', 'bus', 'car'], ['red', 'blue']), ''],
     [sets(['stress_test', 'train_station'], ['.']), ''],
     [sets(['cat', 'dog'], ['train', 'test']), ''],
@@ -180,9 +180,7 @@ test('a test/ folder that contains class subfolders is read as the test set, not
   ]);
   assert.equal(warnings, '');
   await writeFiles(root, { 'test/3.png': '' });
-  const mixed = await read();
-  assert.equal(mixed.found.at(-1), 'test/dog/2.png test undefined');
-  assert.match(mixed.warnings, /^the folder test .*as a class/);
+  await assert.rejects(read(), { code: 'DataInvalid', message: /the folder "test" / });
 });
 
 test('the dataset for measuring catastrophic forgetting is rejected if it has train/ and val/ folders', async (context) => {

@@ -13,7 +13,9 @@ import type { InputLedger } from '../accounting/input-ledger.ts';
 import { isSampleFile, listingBelow } from '../data-path.ts';
 import { type LabelWriter, labelOf } from '../label-writer.ts';
 import type { SampleFormat } from '../sample-format.ts';
+import { skipFiles } from '../shared/skip-files.ts';
 import { splitFilesText } from '../shared/split-names.ts';
+import { isUnlabeledName, mayBeUnlabeledName, unlabeledRemedy } from '../shared/unlabeled-names.ts';
 import { animatedClips } from './animations.ts';
 import { fileKinds, noClassesError } from './file-kinds.ts';
 import { sequenceWarnings, withFrameGroups } from './frame-groups.ts';
@@ -31,13 +33,13 @@ export const folderWriter: LabelWriter = {
 export const classFolder: SampleFormat = {
   title: 'one folder per class',
   writers: [folderWriter],
-  async find(options, { of, ledger, group }) {
+  async find(options, { of, ledger, group, modelClasses }) {
     if (options.isFile) return null;
     const { location: root, field } = options;
     const read = async (): Promise<SampleListing> => {
       const listing = await options.listing();
       const animations = new Set((await animatedClips(root, listing.files, of)).map((file) => path.join(root, file)));
-      return readClassFolders(listing, { root, field, of, ledger, group, animations });
+      return readClassFolders(listing, { root, field, of, ledger, group, animations, modelClasses });
     };
     return { read, files: async () => (await read()).samples.files };
   },
@@ -55,6 +57,8 @@ interface FolderOptions {
   readonly animations?: ReadonlySet<string>;
   /** The job's `data.split.group`. */
   readonly group?: string | undefined;
+  /** The classes of an existing model. */
+  readonly modelClasses?: readonly string[] | undefined;
 }
 
 /** The samples of a listing, in its order. Frames of one video form a group. Throws DataInvalid. */
@@ -73,7 +77,12 @@ export function readClassFolders(listing: FolderListing, options: FolderOptions)
 
 function readClasses(listing: FolderListing, options: FolderOptions): SampleListing {
   const { root, field, of, ledger, animations } = options;
-  const classes = listing.folders.filter((folder) => !folder.includes('/'));
+  const folders = listing.folders.filter((folder) => !folder.includes('/'));
+  const classes = folders.filter((folder) => !isUnlabeledName(folder, options));
+  for (const folder of folders.filter((one) => isUnlabeledName(one, options))) {
+    const files = [...listing.files].filter((file) => file.startsWith(`${folder}/`));
+    skipFiles(files, options, { name: `**${folder}/**`, remedy: unlabeledRemedy(folder) });
+  }
   const samples = new SampleList(root);
   /** The files of each class that are not samples. */
   const skippedByClass = new Map(classes.map((label) => [label, [] as string[]]));
@@ -99,6 +108,13 @@ function readClasses(listing: FolderListing, options: FolderOptions): SampleList
     const frames = isFrameFolder(samples.ids.at(0)) ? ', with one folder of frames per clip' : '';
     ledger.describe({ format: classFolder.title + frames, labels: 'the folder names' });
     const siblings = field === sourceField ? siblingSplits(classes, samples.ids) : new Map();
+    const doubtful = classes.find((folder) => !siblings.has(folder) && mayBeUnlabeledName(folder));
+    // Other data is checked against the classes of a model.
+    if (doubtful !== undefined && field.startsWith('spec.data.')) {
+      const found = `the folder "${doubtful}" would be a class, but its name suggests unlabeled samples of all classes`;
+      const remedy = 'add it to data.ignore or move it out of the dataset, or rename it if it is a class';
+      throw new ThawError('DataInvalid', `${field}: ${root}: ${found}; ${remedy}`);
+    }
     if (siblings.size > 0) return withSplits(samples, { ledger, sets: siblings, root });
     return { samples, warnings: splitNameWarnings(listing.folders) };
   }

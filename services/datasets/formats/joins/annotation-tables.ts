@@ -24,6 +24,8 @@ import type { MediaIndex } from './media-index.ts';
 export interface AnnotationTable extends SplitFile {
   readonly table: CsvRows;
   readonly files: FileColumn;
+  /** The name with `*` for a media folder that it is named after, as in labels/*.csv; otherwise the name itself. */
+  readonly pattern: string;
 }
 
 const tableName = /\.(jsonl?|ndjson|parquet|[ct]sv|txt|lst|list)$/i;
@@ -61,7 +63,8 @@ export async function annotationTables(
         ledger: new InputLedger({ ignore: ledger?.ignore.patterns, skipsRows: true }),
       });
       const files = table.binary?.embedded.length ? null : fileColumn(table, media);
-      if (files) found.push({ file, name, table, files });
+      const pattern = name.replace(/[^/.]+/g, (part) => (!splitInName(part) && media.hasFolder(part) ? '*' : part));
+      if (files) found.push({ file, name, table, files, pattern });
     };
     await open().catch(nullIfInvalid);
   }
@@ -81,17 +84,17 @@ export function chooseTables(
   const hasLabels = (one: AnnotationTable): boolean =>
     label === undefined ? hasLabelColumn(one) : columnOf(label, one.table.header) !== undefined;
   const confirmed = joined.filter(({ name }) => usual.some((one) => one.name === name));
-  // Tables with equal columns belong together, also if no column is named like a label.
-  const haveOneHeader = new Set(confirmed.map(({ table }) => String(table.header))).size === 1;
-  const labeled =
-    haveOneHeader && !joined.some(hasLabels) && confirmed.length > 1 ? confirmed : confirmed.filter(hasLabels);
+  // Tables with similar columns belong together, also if no column is named like a label.
+  const areAlike = confirmed.length > 1 && confirmed.every((one) => shareColumns(one, confirmed[0] ?? one));
+  const labeled = areAlike && !joined.some(hasLabels) ? confirmed : confirmed.filter(hasLabels);
   if (labeled.length === 0) return withSplits(bestFamily(joined, hasLabels).map(({ name, file }) => ({ name, file })));
   // A table whose files are all missing stays, and so does a test set without labels, so that both are reported.
   const families = new Set(labeled.map(familyOf));
   const isOnlyOne = ({ name, set }: SplitFile): boolean =>
     set !== undefined &&
     !usual.some((one) => one.set === set && families.has(familyOf(one))) &&
-    (confirmed.some((one) => one.name === name) || usual.filter((one) => one.set === set).length === 1);
+    (confirmed.some((one) => one.name === name) ||
+      (splitInName(name) !== undefined && usual.filter((one) => one.set === set).length === 1));
   return usual.filter((one) => families.has(familyOf(one)) || isOnlyOne(one));
 }
 
@@ -122,6 +125,14 @@ function hasLabelColumn({ table, files }: AnnotationTable): boolean {
   );
 }
 
+/** Whether most columns of the narrower table are in the other one too, in any order. */
+function shareColumns(a: AnnotationTable, b: AnnotationTable): boolean {
+  const [ours, theirs] = [a.table.header, b.table.header];
+  const shared = ours.filter((name) => theirs.includes(name)).length;
+  // A table without labels has only the column of files.
+  return (shared > 1 || ours.length === theirs.length) && 2 * shared > Math.min(ours.length, theirs.length);
+}
+
 /** Returns the most likely table, and for each split the tables in its folder that are named most like it. */
 function bestFamily(
   joined: readonly AnnotationTable[],
@@ -138,7 +149,9 @@ function bestFamily(
     .map(({ one }) => one);
   const [best] = ranked;
   if (!best) return [];
-  const family = joined.filter((one) => familyOf(one) === familyOf(best));
+  const family = joined.filter(
+    (one) => familyOf(one) === familyOf(best) || (one.pattern === best.pattern && shareColumns(one, best)),
+  );
   const siblings = splitOf(best) ? ranked.filter(({ name }) => path.dirname(name) === path.dirname(best.name)) : [];
   const lacking = splitNames.filter((set) => !family.some((one) => splitOf(one) === set));
   return [...new Set([...family, ...lacking.flatMap((set) => siblings.find((one) => splitOf(one) === set) ?? [])])];

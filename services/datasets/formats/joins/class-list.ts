@@ -11,6 +11,7 @@ import { structureIn } from '../shared/cell-values.ts';
 import { wordsOf } from '../shared/split-names.ts';
 import { separatedRows } from '../tables/separated-rows.ts';
 import type { DatasetFiles } from './dataset-files.ts';
+import { rejectShiftedClasses } from './shifted-classes.ts';
 
 /** Class names by code. */
 type ClassNames = ReadonlyMap<string, string>;
@@ -27,7 +28,15 @@ export interface ClassListSource {
   readonly modelClasses: readonly string[] | undefined;
 }
 
-/** Replaces class codes by their names, if exactly one list fits best. */
+interface FittingList {
+  readonly file: string;
+  readonly list: ClassNames;
+  /** The name of each label. */
+  readonly names: readonly string[];
+  readonly score: number;
+}
+
+/** Replaces class codes by their names, if exactly one list fits best. Throws DataInvalid. */
 export async function nameClasses(samples: SampleList, source: ClassListSource): Promise<void> {
   const { dataset, ledger, column, modelClasses } = source;
   const labels = [...samples.labels, ...samples.annotationClasses].filter((label) => label !== '');
@@ -36,11 +45,12 @@ export async function nameClasses(samples: SampleList, source: ClassListSource):
   const candidates = [...files].filter(
     (file) => listName.test(file) && !ledger.isUsed(path.join(root, file)) && !ledger.ignore.patternOf(file),
   );
-  const fitting: { readonly file: string; readonly names: readonly string[]; readonly score: number }[] = [];
+  const fitting: FittingList[] = [];
   for (const file of candidates.slice(0, listsMax)) {
-    const names = namesFor(labels, await readClassNames(path.join(root, file), labels));
+    const list = await readClassNames(path.join(root, file), labels);
+    const names = namesFor(labels, list);
     const score = wordsOf(column).filter((word) => path.basename(file).toLowerCase().includes(word)).length;
-    if (names?.some((name) => modelClasses?.includes(name) ?? true)) fitting.push({ file, names, score });
+    if (names?.some((name) => modelClasses?.includes(name) ?? true)) fitting.push({ file, list, names, score });
   }
   const [best, ...others] = fitting.sort((a, b) => b.score - a.score);
   if (!best || others.some(({ names, score }) => score === best.score && String(names) !== String(best.names))) return;
@@ -48,6 +58,8 @@ export async function nameClasses(samples: SampleList, source: ClassListSource):
   const nameOf = (label: string): string => byLabel.get(label) ?? label;
   samples.rename(nameOf);
   samples.annotationClasses = samples.annotationClasses.map(nameOf);
+  if (labels.some((label) => best.list.has(label) && nameOf(label) !== label))
+    rejectShiftedClasses(samples, { file: path.join(root, best.file), names: best.list.values(), root });
   ledger.useFile(path.join(root, best.file));
   ledger.extend('labels', `with the class names in ${best.file}`);
 }

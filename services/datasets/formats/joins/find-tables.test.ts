@@ -97,3 +97,79 @@ test('multi-label tables with identical columns are merged into one dataset', as
     40,
   );
 });
+
+test('a class list next to a single list of samples is not read as the training set', async (context) => {
+  const lines = ids.map((i) => `images/${i}.jpg ${i % 2}`).join('\n');
+  for (const name of ['classes.txt', 'actions.txt']) {
+    const files = { ...flat, 'test.txt': lines, [name]: 'cat\ndog\n' };
+    assert.deepEqual((await indexFiles(context, 'imageClassification', files)).manifest.classes, ['cat', 'dog']);
+  }
+});
+
+for (const [evidence, fileOf] of [
+  ['folders', (i: number) => `all/${animal(i)}/p${i}.jpg`],
+  ['file names', (i: number) => `all/${animal(i)}_${i}.jpg`],
+] as const) {
+  test(`a class list is rejected if the ${evidence} show that it counts from another number`, async (context) => {
+    const files = {
+      ...mediaFiles(ids.map(fileOf)),
+      'all.txt': ids.map((i) => `${fileOf(i)} ${1 + (i % 2)}`).join('\n'),
+    };
+    const index = (list: string) => indexFiles(context, 'imageClassification', { ...files, 'classInd.txt': list });
+    await assert.rejects(index('1 ant\n2 cat\n3 dog\n'), { code: 'DataInvalid', message: /classInd\.txt: .*"ant"/ });
+    assert.deepEqual((await index('0 ant\n1 cat\n2 dog\n')).manifest.classes, ['cat', 'dog']);
+  });
+}
+
+test('a headerless table whose IDs match no file is rejected for that reason', async (context) => {
+  const files = {
+    ...mediaFiles(ids.map((i) => `clips/take${i}_color.mp4`)),
+    'labels.csv': ids.map((i) => `take${i},${i % 2}`).join('\n'),
+  };
+  await assert.rejects(indexFiles(context, 'videoClassification', files), {
+    code: 'SourceNotFound',
+    message: /40 are missing \(take0, .*take0_color\.mp4/,
+  });
+});
+
+const [cats, dogs] = [ids.filter((i) => i % 2 === 0), ids.filter((i) => i % 2 === 1)];
+const catTable = csv(
+  'image,fur,wet,leash',
+  cats.map((i) => [`p${i}.jpg`, 1, 0, 0]),
+);
+
+for (const layout of ['labels/*.csv', '*/labels.csv']) {
+  const filesWith = (dogTable: string) => ({
+    ...inFolders,
+    [layout.replace('*', 'cat')]: catTable,
+    [layout.replace('*', 'dog')]: dogTable,
+  });
+
+  test(`the tables ${layout} are merged by column name, also with constant columns`, async (context) => {
+    const table = csv(
+      'image,leash,wet,fur',
+      dogs.map((i) => [`p${i}.jpg`, 1, Number(i % 4 === 1), 0]),
+    );
+    const { counts, manifest } = await indexFiles(context, 'imageTagging', filesWith(table));
+    assert.deepEqual([counts.reduce((sum, count) => sum + count), manifest.classes], [40, ['fur', 'leash', 'wet']]);
+  });
+
+  test(`the tables ${layout} are rejected if one lacks the column of a label`, async (context) => {
+    const table = csv(
+      'image,leash,wet',
+      dogs.map((i) => [`p${i}.jpg`, 1, 1]),
+    );
+    await assert.rejects(indexFiles(context, 'imageTagging', filesWith(table)), {
+      code: 'DataInvalid',
+      message: /dog.*"fur"/,
+    });
+  });
+}
+
+test('a class whose listed files are missing is rejected within the limit for the dataset', async (context) => {
+  const rows = [...ids.map((i) => [`images/${i}.jpg`, animal(i)]), ...range(3).map((i) => [`images/x${i}.jpg`, 'fox'])];
+  const index = (data?: object) =>
+    indexFiles(context, 'imageClassification', { ...flat, 'all.csv': csv('path,label', rows) }, data);
+  await assert.rejects(index(), { code: 'SourceNotFound', message: /3 of 3 .*"fox"/ });
+  assert.deepEqual((await index({ maxBadSamples: 1 })).manifest.classes, ['cat', 'dog']);
+});

@@ -7,6 +7,7 @@ import { isSampleFile } from '../data-path.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 import { splitInName, splitNamed, wordsOf } from '../shared/split-names.ts';
 import { areExceptions } from '../shared/typical.ts';
+import { isUnlabeledName } from '../shared/unlabeled-names.ts';
 import { columnKey, commonColumnNames, groupColumnNames, isTimeColumn } from '../tables/column-names.ts';
 import { positionalName } from '../tables/missing-header.ts';
 import { type CsvRows, cellsOf, type Row } from '../tables/table-rows.ts';
@@ -24,7 +25,7 @@ export function hasClassFolders(files: Iterable<string>, of: SampleFiles): boole
     if (folder === last || !isSampleFile(of, file)) continue;
     last = folder;
     const name = classFolderOf(file);
-    if (name && classes.add(name).size > 1) return true;
+    if (name && !isUnlabeledName(name) && classes.add(name).size > 1) return true;
   }
   return false;
 }

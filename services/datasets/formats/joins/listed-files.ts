@@ -105,9 +105,11 @@ export function listedFiles(table: ListingTable, { of, ledger }: Pick<ReaderOpti
       searchesMissing || present > 0 || (matched === undefined && /[/\\]/.test(row.values[column] ?? ''));
     return (mayExist ? direct.find(row) : null) ?? (matched === undefined ? null : prefix + matched);
   };
+  const [example] = files.some(Boolean) ? [] : table.dataset.media(of).files;
+  const cause = ambiguity ?? (example && `no file name matches them: the files have names such as ${example}`);
   return {
     find,
-    searched: `${root} and its subfolders${ambiguity ? `, where ${ambiguity}` : ''}`,
+    searched: `${root} and its subfolders${cause ? `, where ${cause}` : ''}`,
     match: {
       root,
       areTrimmed: naming === 'times',

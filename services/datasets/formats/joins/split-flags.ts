@@ -64,8 +64,10 @@ async function readLists(
       if (!set) {
         for (const one of found) ledger.useFile(path.join(root, one));
         ledger.skip({ kind: 'row', name: 'unassigned', location, isMetadata: true });
-      } else if (found.length === 0) samples.missing.push(`${label}/${listed}`);
-      else if (id !== undefined && seen.has(id)) ledger.skip({ kind: 'row', name: 'repeated', location });
+      } else if (found.length === 0) {
+        samples.missing.push(`${label}/${listed}`);
+        if (set === 'train') samples.missingClasses.push(label);
+      } else if (id !== undefined && seen.has(id)) ledger.skip({ kind: 'row', name: 'repeated', location });
       else if (id !== undefined) {
         seen.add(id);
         samples.push({ id, file: path.join(root, id), label, set });

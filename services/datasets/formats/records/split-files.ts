@@ -20,6 +20,9 @@ export interface SplitFile {
   readonly set?: SplitName | undefined;
 }
 
+/** Next to other files, these name classes. Without a split in their names, they would pass for the training set. */
+const classListName = /(^|\/)((classes|(class|label)[_-]?(names|ind|map)|id2label|label2id)\.\w+|labels\.txt)$/i;
+
 /**
  * Returns the files at a path. In a folder, the first of `patterns` that matches any file selects them, so that a
  * dataset that is stored in two file types is read once. A single file may have any name. Throws DataInvalid.
@@ -32,7 +35,8 @@ export async function splitFilesAt(dataPath: DataPath, patterns: readonly RegExp
     const isCandidate = patterns.some((pattern) => pattern.test(name));
     if (isCandidate && !isMetadataFile(name)) all.push(name);
   }
-  const byType = patterns.map((pattern) => all.filter((name) => pattern.test(name)).sort());
+  const data = all.every((name) => classListName.test(name)) ? all : all.filter((name) => !classListName.test(name));
+  const byType = patterns.map((pattern) => data.filter((name) => pattern.test(name)).sort());
   const names = datasetFiles(byType);
   const splits = splitsOfFiles(names);
   const chosen = [...(splits?.keys() ?? names)];

@@ -26,8 +26,8 @@ export function filterSamples(
     kept.lists.push({ ...table, lines });
   }
   while (index < samples.length) next();
-  const { annotationClasses, groupColumn, labelForm, searched } = samples;
-  Object.assign(kept, { annotationClasses, groupColumn, labelForm, searched });
+  const { annotationClasses, groupColumn, labelForm, searched, missingClasses } = samples;
+  Object.assign(kept, { annotationClasses, groupColumn, labelForm, searched, missingClasses });
   for (const id of samples.missing) kept.missing.push(id);
   for (const row of samples.lacking) kept.lacking.push(row);
   return kept;

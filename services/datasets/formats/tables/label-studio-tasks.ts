@@ -2,10 +2,13 @@
 
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { KnownFields } from '../accounting/input-ledger.ts';
-import { accountForTask, isSubmitted, type TaskPosition } from '../label-studio/account-task.ts';
+import { accountForTask, type TaskPosition } from '../label-studio/account-task.ts';
+import { agreedResults, valueIn } from '../label-studio/agreed-results.ts';
+import { tie } from '../shared/votes.ts';
 
 /** The Label Studio controls that label a whole sample. */
 const controls = ['choices', 'rating', 'number'];
+const isLabel = ({ type, value }: Fields): boolean => controls.includes(String(type)) && isFields(value);
 
 /** Sentinel label of an unannotated task. An annotation without labels is a different empty array. */
 export const unannotated: readonly never[] = [];
@@ -17,14 +20,11 @@ export const unannotated: readonly never[] = [];
 export function taskColumns(task: Fields): Fields {
   const { data, annotations } = task;
   if (!isFields(data) || !Array.isArray(annotations)) return task;
-  const done = annotations.find(isSubmitted);
-  if (!isFields(done)) return { ...data, label: unannotated };
-  const results: unknown = done.result;
-  const labels = (Array.isArray(results) ? results : []).flatMap((result: unknown) => {
-    const { from_name: name, type, value } = isFields(result) ? result : {};
-    const isLabel = typeof type === 'string' && controls.includes(type) && isFields(value);
-    return isLabel ? [[String(name), value[type]] as const] : [];
-  });
+  const agreed = agreedResults(task, isLabel);
+  if (!agreed) return { ...data, label: unannotated };
+  const labels = [...agreed].flatMap(([name, results]): (readonly [string, unknown])[] =>
+    results ? results.map((result) => [name, valueIn(result)[String(result.type)]]) : [[name, tie]],
+  );
   const byName = Object.fromEntries(labels);
   const [only = [], ...others] = Object.values(byName);
   return { ...data, ...byName, label: others.length === 0 ? only : byName };
@@ -33,5 +33,5 @@ export function taskColumns(task: Fields): Fields {
 /** Accounts for the parts of a task that are not among its columns. */
 export function accountForChoices(task: Fields, data: KnownFields, position: TaskPosition): void {
   position.ledger.useFields(Object(task.data), data, position.location);
-  accountForTask(task, ({ type }) => controls.includes(String(type)), position);
+  accountForTask(task, isLabel, position);
 }

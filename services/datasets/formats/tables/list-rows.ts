@@ -15,6 +15,8 @@ import type { ReaderOptions, SampleReadOptions } from '../sample-format.ts';
 import { isMinusOne, skipMinusOne, type TrainingLabels } from '../shared/minus-one.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { expectedTime } from '../shared/times.ts';
+import { isUnlabeledName, unlabeledRemedy } from '../shared/unlabeled-names.ts';
+import { tie, tieError } from '../shared/votes.ts';
 import type { TagIndices } from '../tags/tag-indices.ts';
 import type { TableColumns, TimeRangeColumns } from './column-names.ts';
 import { structureText } from './json-rows.ts';
@@ -69,7 +71,15 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
       if (!isMetadata) unlabeled += 1;
       continue;
     }
-    if (isMinusOne(row.values[columns.label ?? -1])) {
+    const cell = row.values[columns.label ?? -1] ?? '';
+    // The cell of a multi-label table is a JSON array.
+    const name = tags ? cell.slice('["'.length, -'"]'.length) : cell;
+    if (isUnlabeledName(name, reading)) {
+      ledger.skip({ kind: 'row', name: 'unlabeled', location: `${file}:${line}`, remedy: unlabeledRemedy(name) });
+      unlabeled += 1;
+      continue;
+    }
+    if (isMinusOne(cell)) {
       skipsMinusOne ??= await table.skipsMinusOne();
       if (skipsMinusOne) {
         skipMinusOne(`${file}:${line}`, ledger);
@@ -101,8 +111,11 @@ export async function listRows(table: OpenedTable, reading: TableReadOptions & R
           ? { ...listed, id: files.match.idOf(found), file: found }
           : ledger.parseRow({ file, line }, () => asOnDisk(listed, found, { file, row }));
     if (!sample) continue;
-    if (mayMiss && files && found === null) read.missing.push(sample.id);
-    else {
+    if (mayMiss && files && found === null) {
+      read.missing.push(sample.id);
+      const classes: readonly string[] = tags ? JSON.parse(parsed.label) : [parsed.label];
+      if ((sample.set ?? 'train') === 'train') read.missingClasses.push(...classes);
+    } else {
       read.push(sample);
       lines.push(line);
       if (columns.id !== undefined) locations.push(position ?? '');
@@ -157,6 +170,7 @@ function sampleOf(row: Row, columns: TableColumns, { file, header, isRemote }: C
   const value = (index: number): string => {
     const structure = structures?.get(index);
     if (!structure) return values[index] ?? '';
+    if (structure === tie) throw tieError(`${file}:${line}`);
     const found = `column "${header[index]}" contains ${structureText(structure)}`;
     const holdsText = columns.hasInlineSamples && index === columns.path;
     const several = index === columns.label && Array.isArray(structure);

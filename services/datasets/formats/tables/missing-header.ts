@@ -5,6 +5,7 @@ import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { isSampleFile } from '../data-path.ts';
 import { numberIn } from '../shared/cell-values.ts';
+import { areTypically } from '../shared/typical.ts';
 import { isNamedLike } from './column-names.ts';
 import { separatedRows } from './separated-rows.ts';
 import { type CsvRows, firstRows } from './table-rows.ts';
@@ -55,7 +56,17 @@ function isSample(
   const isFileColumn = (cell: string, index: number): boolean =>
     (!!namesFile?.(cell) || (/\d/.test(cell) && isLabel.every((is, other) => is || other === index))) &&
     2 * others.filter((other) => namesFile?.(other[index] ?? '')).length > others.length;
-  return namesFile !== undefined && row.some(isFileColumn);
+  // If no ID matches a file, a header still differs in form from the IDs below it.
+  const isIdColumn = (cell: string, index: number): boolean =>
+    isLabel.every((is, other) => is !== (other === index)) &&
+    areTypically(others, (other) => haveOneForm(cell, other[index] ?? ''));
+  return namesFile !== undefined && (row.some(isFileColumn) || row.some(isIdColumn));
+}
+
+/** Whether two values differ only in their numbers, or are random IDs of one length, such as YouTube's. */
+function haveOneForm(first: string, other: string): boolean {
+  const isRandom = /^([\w-]{11}|[\da-f-]{16,})$/.test(first) && /\d[a-z]/i.test(first);
+  return isRandom ? first.length === other.length : first.replace(/\d+/g, '0') === other.replace(/\d+/g, '0');
 }
 
 /** Names the roles in a headerless table with two columns: the one with more distinct values has the samples. */

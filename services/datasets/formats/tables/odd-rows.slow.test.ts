@@ -52,10 +52,10 @@ test('exact duplicate rows in a table are dropped and counted as unused', async 
   assert.equal(repeated.reading.unused.find(({ name }) => name === 'repeated')?.count, 2);
 });
 
-test('a file that is listed twice with different labels keeps the first label', async (context) => {
+test('a file that is listed twice with different labels gets neither of them', async (context) => {
   const files = table([3, 'v/3.mp4', 'jump']);
   const { manifest, missing } = await indexFiles(context, 'videoClassification', files);
-  assert.deepEqual([labelsByFile(manifest)['v/3.mp4'], missing], ['run', ['all.csv:42']]);
+  assert.deepEqual([labelsByFile(manifest)['v/3.mp4'], missing], [undefined, ['all.csv:5', 'all.csv:42']]);
   await assert.rejects(indexFiles(context, 'videoClassification', files, { maxBadSamples: 0 }), {
     code: 'DataInvalid',
   });

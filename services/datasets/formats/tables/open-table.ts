@@ -15,6 +15,7 @@ import { withLabelColumn } from '../tags/flag-columns.ts';
 import { TagIndices } from '../tags/tag-indices.ts';
 import { taggedRows } from '../tags/tagged-rows.ts';
 import { hasTimedLabels } from '../tags/timed-labels.ts';
+import { withAgreedLabels } from './annotator-rows.ts';
 import type { TableColumns } from './column-names.ts';
 import { readRows } from './csv-rows.ts';
 import type { TableReadOptions } from './list-rows.ts';
@@ -27,6 +28,8 @@ export interface OpenTable {
   readonly known: TableColumns;
   /** Null unless the task is multi-label. */
   readonly tags: TagIndices | null;
+  /** See `SampleListing`. */
+  readonly labelColumns?: readonly string[] | undefined;
   /** Warnings for the user, one sentence each. */
   readonly notices: readonly string[];
 }
@@ -49,12 +52,18 @@ export async function openTable(
   if (labelRules(labels).stored !== 'classSet') {
     const known = find(given);
     if (of.hasTimeRanges) rejectTimedLabels(given, known, file);
-    return { list: given, known, tags: null, notices: warnings };
+    const rows = withAgreedLabels(given, known, { file, ledger, stored: labelRules(labels).stored });
+    return { list: { ...given, rows }, known, tags: null, notices: warnings };
   }
-  const { columns, ...list } = withLabelColumn(given, { file, columns: named, group, mayLackNamed, ledger });
+  const {
+    columns,
+    labelColumns: names,
+    ...list
+  } = withLabelColumn(given, { file, columns: named, group, mayLackNamed, ledger });
   const known = find(list, columns);
-  const { rows, notices } = taggedRows(list, known, { file, separator: named.separator, ledger });
-  return { list: { ...list, rows }, known, tags: new TagIndices(), notices: [...warnings, ...notices] };
+  const { rows, notices, positions } = taggedRows(list, known, { file, separator: named.separator, ledger });
+  const labelColumns = names ?? positions;
+  return { list: { ...list, rows }, known, tags: new TagIndices(), labelColumns, notices: [...warnings, ...notices] };
 }
 
 /** Returns the rows, and the column names that the job or the values determine. */

@@ -1,6 +1,7 @@
 // Leaves out rows that list a sample again, because a repeated sample could end up in two splits. An exact repetition
-// is counted and reported. A row that contradicts the first one is invalid.
+// is counted and reported. Of rows with different labels, the majority wins and the others are invalid.
 
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
 import type { ListedSample, SampleList, SourceTable } from '../../sample-list.ts';
@@ -8,6 +9,7 @@ import type { InputLedger } from '../accounting/input-ledger.ts';
 import type { ListingPart } from '../merge-listings.ts';
 import { filterSamples } from '../shared/filter-samples.ts';
 import { areExceptions } from '../shared/typical.ts';
+import { plurality } from '../shared/votes.ts';
 import { timeColumns } from './column-names.ts';
 import type { CsvRows, Row } from './table-rows.ts';
 
@@ -24,12 +26,18 @@ export function withoutRepeatedRows(samples: SampleList, { list, root, ledger, w
   if (!mayRepeat(samples.files)) return samples;
   const { file, lines } = samples.lists[0] as SourceTable;
   const times = samples.timeRanges ? new Map() : timesByLine(list);
-  const firsts = new Map<string, number>();
+  // Time ranges with their own ids are separate samples.
+  const keyOf = (sample: ListedSample): string =>
+    sample.timeRange ? `${sampleKey(sample)} ${sample.id}` : sample.file;
+  const rows = groupBy(Array(samples.length).keys(), (index) => keyOf(samples.at(index) as ListedSample));
+  const labelAt = (index: number): string => samples.at(index)?.label ?? '';
+  const winners = new Map(
+    Array.from(rows, ([key, same]) => [key, same.length > 1 ? plurality(same, labelAt) : same[0]]),
+  );
   return filterSamples(samples, root, (sample, index) => {
-    // Time ranges with their own ids are separate samples.
-    const key = sample.timeRange ? `${sampleKey(sample)} ${sample.id}` : sample.file;
-    const first = firsts.get(key) ?? index;
-    firsts.set(key, first);
+    const key = keyOf(sample);
+    // Without a majority, each row is contradicted by another one.
+    const first = winners.get(key) ?? (rows.get(key)?.find((other) => labelAt(other) !== sample.label) as number);
     if (first === index) return true;
     const [earlier, line, firstLine] = [samples.at(first) as ListedSample, lines.at(index) as number, lines.at(first)];
     const difference =

@@ -99,7 +99,7 @@ const refused: readonly (readonly [what: string, text: string, message: RegExp, 
   [
     'one file with two labels',
     'path,label\n1.png,cat\n./1.png,dog\n',
-    /set\.csv:3: ".*1\.png" is also on line 2, .*"cat"/,
+    /set\.csv:2: ".*1\.png" is also on line 3, .*"dog"/,
   ],
   ['a short row', 'path,label\n1.png,cat\n2.png\n', /set\.csv:3: found 1 value; expected 2, /],
   [
@@ -190,7 +190,7 @@ for (const [what, text, message] of [
   [
     'a time range listed with two labels',
     'path,label,start,end\na.mp4,run,1,2\na.mp4,jump,1,2\n',
-    /:3: "a.mp4 1-2" is also on line 2, .*"run"/,
+    /:2: "a.mp4 1-2" is also on line 3, .*"jump"/,
   ],
 ] as const) {
   test(`a video table is rejected for ${what}`, async (context) => {

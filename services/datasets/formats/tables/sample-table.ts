@@ -41,7 +41,7 @@ export async function readSampleTable(file: string, field: string, given: TableR
   const reading = { ...given, ledger, dataset };
   const { of, group, mayMiss, remote, labels, modelClasses } = reading;
   const opened = await openTable(file, field, reading);
-  const { list, tags, notices } = opened;
+  const { list, tags, notices, labelColumns } = opened;
   const known = given.ignoresSplits ? { ...opened.known, split: undefined } : opened.known;
   const { header, rows } = list;
   const completeTable = { ...list, rows: completeRows(rows, known) };
@@ -92,7 +92,8 @@ export async function readSampleTable(file: string, field: string, given: TableR
     await nameClasses(samples, { dataset, ledger, modelClasses, column: header[columns.label ?? -1] ?? '' });
   const warnings = [...notices, ...columnWarnings];
   const arePairs = columns.textPair === undefined ? undefined : true;
-  if (samples.length + samples.missing.length + samples.lacking.length > 0) return { samples, warnings, arePairs };
+  if (samples.length + samples.missing.length + samples.lacking.length > 0)
+    return { samples, warnings, arePairs, labelColumns };
   const hasRows = firstRows(rows, 1).length > 0;
   const problem = unlabeled > 0 ? 'no row with a label' : hasRows ? 'no usable row' : 'no row below its header';
   throw new ThawError('DataInvalid', `${field}: ${file} has ${problem}`);
@@ -172,6 +173,7 @@ export function withUniqueIds(samples: SampleList, { root, locations, column }: 
   const named = new SampleList(root);
   named.lists.push(table);
   named.searched = samples.searched;
+  named.missingClasses = samples.missingClasses;
   named.groupColumn = samples.groupColumn ?? column;
   named.annotationClasses = samples.annotationClasses;
   for (const id of samples.missing) named.missing.push(id);

@@ -5,6 +5,7 @@ import { listText } from '@thaw/common/text/list-text.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { booleanIn, isEmptyValue } from '../shared/cell-values.ts';
+import { areExceptions } from '../shared/typical.ts';
 import { accountForColumns } from '../tables/account-columns.ts';
 import { columnKey, commonColumnNames, isNamedLike } from '../tables/column-names.ts';
 import { type CsvRows, type Row, withColumns } from '../tables/table-rows.ts';
@@ -17,11 +18,15 @@ export interface FlagOptions {
   readonly mayLackNamed?: boolean | undefined;
   /** Name of the group column. */
   readonly group?: string | undefined;
+  /** Whether a column without a positive value is left out, because it is no evidence of multi-label data. */
+  readonly needsPositives?: boolean;
 }
 
 export interface LabeledTable extends CsvRows {
   /** Updated column names, if the job names no label column and the table has one with a plural name. */
   readonly columns?: ColumnNames;
+  /** The labels that have a column; absent without multi-hot columns. */
+  readonly labelColumns?: readonly string[];
 }
 
 /** Maximum fraction of non-empty cells with other values. Those cells are then reported as errors. */
@@ -32,13 +37,20 @@ export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTab
   const { header, rows } = list;
   const { file, mayLackNamed, ledger = new InputLedger(), columns: { labels, ...columns } = {} } = options;
   const named = mayLackNamed && !labels?.every((name) => header.includes(name)) ? undefined : labels;
-  const indices = named ? namedColumns(header, named, file) : flagColumns(list, { ...options, columns });
+  if (!named && (columns.label !== undefined || header.some((name) => /^labels?$/i.test(name.trim()))))
+    return withPlural(list, columns);
+  const cells = countCells(list);
+  const indices = named ? namedColumns(header, named, file) : flagColumns(list, cells, { ...options, columns });
   if (indices.length === 0) return withPlural(list, columns);
+  // Where a column writes out its negatives, an empty cell is a missing value.
+  const allowsEmpty = cells.map(({ negative, empty }) => areExceptions(negative, negative + empty));
+  const areMarks = indices.every((index) => cells[index]?.negative === 0);
+  const labelColumns = header.filter((_, index) => indices.includes(index) || (areMarks && cells[index]?.filled === 0));
   const remaining = [...header.keys()].filter((index) => !indices.includes(index) && header[index] !== 'label');
   const names = indices.map((index) => header[index] as string);
   const joined = (row: Row): Row => {
-    const positive = indices.filter((columnIndex) => isTrue(row, { position: columnIndex, header, file }));
-    const isBlank = row.values.every((value) => value === '');
+    const isBlank = isBlankRow(row);
+    const positive = indices.filter((position) => !isBlank && isTrue(row, { position, header, file, allowsEmpty }));
     const label = isBlank ? '' : JSON.stringify(positive.map((index) => header[index]));
     const others = withColumns(row, remaining);
     return { ...others, values: [...others.values, label] };
@@ -52,7 +64,7 @@ export function withLabelColumn(list: CsvRows, options: FlagOptions): LabeledTab
   ledger.describe({ labels: `the 0/1 columns ${listText(names, namedMax)}` });
   accountForColumns(list, { file, ledger, used: [...indices, ...remaining] });
   const others = remaining.map((index) => header[index] as string);
-  return { ...list, header: [...others, 'label'], rows: { [Symbol.iterator]: all } };
+  return { ...list, header: [...others, 'label'], rows: { [Symbol.iterator]: all }, labelColumns };
 }
 
 /** Detects a label column with a common name in the plural, such as "tags". */
@@ -83,37 +95,56 @@ interface Cell {
   readonly position: number;
   readonly header: readonly string[];
   readonly file: string;
+  /** For each column, whether an empty cell is a negative. */
+  readonly allowsEmpty: readonly boolean[];
 }
 
-function isTrue({ values, line }: Row, { position, header, file }: Cell): boolean {
-  const flag = isEmptyValue(values[position]) ? false : booleanIn(values[position]);
+function isTrue({ values, line }: Row, { position, header, file, allowsEmpty }: Cell): boolean {
+  const isEmpty = isEmptyValue(values[position]);
+  const flag = isEmpty && allowsEmpty[position] ? false : booleanIn(values[position]);
   if (flag !== undefined) return flag;
-  const expected = 'expected 1, 0 or an empty cell; to choose the label columns, set data.columns: {labels: [NAME, …]}';
+  const expected = isEmpty
+    ? 'expected 1 or 0 as in the other rows, because a missing label is not a negative'
+    : 'expected 1, 0 or an empty cell; to choose the label columns, set data.columns: {labels: [NAME, …]}';
+  const found = isEmpty ? 'no value' : `"${values[position]}"`;
   throw new ThawError(
     'DataInvalid',
-    `${file}:${line}: found "${values[position]}" in the column "${header[position]}"; ${expected}`,
+    `${file}:${line}: found ${found} in the column "${header[position]}"; ${expected}`,
   );
 }
 
+const isBlankRow = ({ values }: Row): boolean => values.every((value) => value === '');
+
+type CellCounts = Record<'positive' | 'negative' | 'odd' | 'filled' | 'empty', number>;
+
+function countCells({ header, rows }: CsvRows): CellCounts[] {
+  const cells = header.map(() => ({ positive: 0, negative: 0, odd: 0, filled: 0, empty: 0 }));
+  for (const row of rows) {
+    for (const [index, count] of isBlankRow(row) ? [] : cells.entries()) {
+      const value = (row.values[index] ?? '').trim();
+      count[value === '' ? 'empty' : 'filled'] += 1;
+      const flag = booleanIn(value);
+      if (flag !== undefined) count[flag ? 'positive' : 'negative'] += 1;
+      // Some datasets mark uncertain labels with -1.
+      else if (!/^(-1(\.0)?)?$/.test(value)) count.odd += 1;
+    }
+  }
+  return cells;
+}
+
 /** Returns the multi-hot columns, unless another column contains the labels. */
-function flagColumns({ header, rows }: CsvRows, { columns = {}, group }: FlagOptions): number[] {
-  if (columns.label !== undefined || header.some((name) => /^labels?$/i.test(name.trim()))) return [];
+function flagColumns(list: CsvRows, cells: readonly CellCounts[], options: FlagOptions): number[] {
+  const { header } = list;
+  const { columns = {}, group, needsPositives } = options;
   const used = new Set([...Object.values(columns), group, 'id']);
   const isFree = (name: string): boolean =>
     name !== '' && !used.has(name) && !isNamedLike(name, 'path', 'text', 'split', 'group', 'start', 'end');
-  const cells = header.map(() => ({ crosses: 0, filled: 0, odd: 0 }));
-  for (const { values } of rows) {
-    for (const [index, count] of cells.entries()) {
-      const value = (values[index] ?? '').trim().toLowerCase();
-      if (value === '') continue;
-      count.filled += 1;
-      const flag = booleanIn(value);
-      if (flag) count.crosses += 1;
-      // Some datasets mark uncertain labels with -1.
-      else if (flag === undefined && !/^-1(\.0)?$/.test(value)) count.odd += 1;
-    }
-  }
-  const areFlags = cells.map(({ crosses, filled, odd }) => crosses > 0 && odd <= oddMax * filled);
+  // A table of one category has columns without a positive value. Next to a column such as "tags", those are notes.
+  const countsNegatives = !needsPositives && !withPlural(list, columns).columns;
+  const areFlags = cells.map(
+    ({ positive, negative, filled, odd }) =>
+      (positive > 0 || (countsNegatives && negative > 0)) && odd <= oddMax * filled,
+  );
   const hasLabelColumn = header.some((name, index) => isNamedLike(name, 'label') && !areFlags[index]);
   const found = [...header.keys()].filter((index) => areFlags[index] && isFree(header[index] as string));
   return hasLabelColumn || found.length < 2 ? [] : found;

@@ -19,8 +19,10 @@ const cellsOf = ({ rows }: Pick<CsvRows, 'rows'>): string[] => Array.from(rows, 
 const times = (count: number, line: string): string[] => Array(count).fill(line);
 
 const flags: readonly (readonly [what: string, list: CsvRows, labels: string, wishes?: Partial<FlagOptions>])[] = [
-  ['selects marked columns, but not a column without a positive value', listOf('a,b,c', ' X ,Yes,0'), 'a b'],
-  ['needs more than one column', listOf('a,b', '1,0'), ''],
+  ['includes a column without a positive value', listOf('a,b,c', ' X ,Yes,0'), 'a b c'],
+  ['needs positive values to infer the task', listOf('a,b,c', ' X ,Yes,0'), 'a b', { needsPositives: true }],
+  ['prefers a column of tags to columns of zeros', listOf('a,b,tags', '0,0,run'), ''],
+  ['needs more than one column', listOf('a,b', '1,'), ''],
   ['skips columns with known names such as id or fold', listOf('a,id,Fold,image,text,group,end (s),,b', '1,1,1,1,1,1,1,1,1'), 'a b'],
   ['skips columns that the job uses for other purposes', listOf('a,b,c,d', '1,1,1,1'), 'a d', { columns: { text: 'b' }, group: 'c' }],
   ['is off if a column is named labels', listOf('a,b, Labels', '1,1,1'), ''],
@@ -43,12 +45,17 @@ for (const [what, list, labels, options] of flags) {
 
 test('label columns may contain yes/no values in several languages, such as TRUE, WAHR and oui', () => {
   const yes = '1 1.0 TRUE yes y x ✓ ✔ WAHR ja VRAI oui VERO VERDADERO sí VERDADEIRO WAAR'.split(' ');
-  const no = ['', ...'0 0.0 FALSE no n - FALSCH nein FAUX non FALSO não ONWAAR'.split(' ')];
+  const no = '0 0.0 FALSE no n - FALSCH nein FAUX non FALSO não ONWAAR'.split(' ');
   const list = listOf('a,b', ...[...yes, ...no].map((word) => ` ${word},1`));
   assert.deepEqual(cellsOf(withLabelColumn(list, { file })), [
     ...times(yes.length, '["a","b"]'),
     ...times(no.length, '["b"]'),
   ]);
+});
+
+test('an empty cell is a negative in a column of marks, and a missing value in a column of 0 and 1', () => {
+  assert.deepEqual(cellsOf(withLabelColumn(listOf('a,b', 'x,1', ',0'), { file })), ['["a","b"]', '[]']);
+  assert.throws(() => cellsOf(withLabelColumn(listOf('a,b', '1,1', '0,0', '1,'), { file })), /list\.csv:4: .*"b"/);
 });
 
 test('0/1 indicator columns are combined into one label column, leaving other columns unchanged', () => {

@@ -7,6 +7,8 @@ import { textKey } from '@thaw/common/text/text-key.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 import { booleanIn, isEmptyValue, numberIn, structureIn } from '../shared/cell-values.ts';
+import { tie, tieError } from '../shared/votes.ts';
+import { withAgreedLabels } from '../tables/annotator-rows.ts';
 import type { TableColumns } from '../tables/column-names.ts';
 import { structureText } from '../tables/json-rows.ts';
 import { unannotated } from '../tables/label-studio-tasks.ts';
@@ -20,6 +22,8 @@ interface TaggedRows {
   readonly rows: Iterable<Row>;
   /** Notices for the user, one sentence each. */
   readonly notices: readonly string[];
+  /** The label at each position, if the cells are multi-hot vectors. */
+  readonly positions?: readonly string[];
 }
 
 interface ListSource extends Pick<SampleReadOptions, 'ledger'> {
@@ -54,7 +58,9 @@ export function taggedRows(
       if (tagged) yield tagged;
     }
   };
-  return mergeRows({ [Symbol.iterator]: read }, columns, file);
+  const normalized = { header, rows: { [Symbol.iterator]: read } };
+  const agreed = withAgreedLabels(normalized, columns, { file, ledger, stored: 'classSet' });
+  return { ...mergeRows(agreed, columns, file), ...(positions && { positions }) };
 }
 
 interface CellNotation extends Pick<ListSource, 'file'> {
@@ -74,6 +80,7 @@ function withTags(
   const index = label as number;
   const { values, structures, line } = row;
   const [cell = '', structure] = [values[index], structures?.get(index)];
+  if (structure === tie) throw tieError(`${file}:${line}`);
   if (structure === unannotated || (cell === '' && !structure && (values[path] ?? '') === '')) return row;
   const tags = positions
     ? multiHotTags(row, index, positions)

@@ -8,11 +8,13 @@ import { SampleList, type SampleListing } from '../../sample-list.ts';
 import type { SkippedInput } from '../accounting/input-ledger.ts';
 import { shardGapWarnings } from '../accounting/shard-gaps.ts';
 import type { ClassList } from '../annotations/classes/class-list.ts';
+import { rejectShiftedClasses } from '../joins/shifted-classes.ts';
 import type { ReaderOptions } from '../sample-format.ts';
 import { filterSamples } from '../shared/filter-samples.ts';
 import { isMinusOne, isMinusOneUnlabeled, skipMinusOne } from '../shared/minus-one.ts';
 import { skipFiles } from '../shared/skip-files.ts';
 import { splitFilesText, splitNamed, splitsOfFiles } from '../shared/split-names.ts';
+import { isUnlabeledName, unlabeledRemedy } from '../shared/unlabeled-names.ts';
 import { isCoarserThanNames, namedGroup } from './tar-groups.ts';
 import { type TarSource, tarReader } from './tar-index-cache.ts';
 import { areCaptions } from './tar-labels.ts';
@@ -90,7 +92,7 @@ export async function listTars(about: TarDataset): Promise<SampleListing> {
   const indexes = about.otherFiles.filter((file) => datasetIndex.test(file) || stems.has(file.replace(shardIndex, '')));
   skipFiles(indexes, about, { name: 'shard indexes', isMetadata: true });
   if (about.classes) {
-    nameClasses(samples, about.classes);
+    nameClasses(samples, about.classes, root);
     ledger.useFile(about.classes.file);
   }
   return { samples, warnings: names.length > 1 ? shardGapWarnings(names, ledger) : [] };
@@ -154,6 +156,8 @@ function addSamples(
     const value = tar.groups?.values[i];
     const group = value && (named === undefined ? { likelyGroup: value } : { group: value });
     if (pattern !== undefined) unused.push({ kind: 'member', name: pattern, location: id });
+    else if (label && isUnlabeledName(label, about))
+      unused.push({ kind: 'member', name: label, location: id, remedy: unlabeledRemedy(label) });
     else if (label === undefined && hasLabels) samples.lacking.push({ id, column: 'label' });
     else if (named !== undefined && !group) samples.lacking.push({ id, column: named });
     else samples.push({ id, file, label: label ?? '', offset, bytes, ...group, ...(set && { set }) });
@@ -230,7 +234,7 @@ function splitsOf(names: readonly string[], { field, root }: TarDataset): Readon
 }
 
 /** Replaces numeric labels with their names from the class list. */
-function nameClasses(samples: SampleList, { file, names }: ClassList): void {
+function nameClasses(samples: SampleList, { file, names }: ClassList, root: string): void {
   if (!samples.labels.every((label) => /^\d+$/.test(label))) return;
   samples.rename((label) => {
     const name = names[Number(label)];
@@ -238,4 +242,5 @@ function nameClasses(samples: SampleList, { file, names }: ClassList): void {
     const found = `found class ${label} in ${samples.locationOf(label)}, for which ${file} has no name`;
     throw new ThawError('DataInvalid', `${found}; expected ${Number(label) + 1} names or more, the first for class 0`);
   });
+  rejectShiftedClasses(samples, { file, names, root });
 }
