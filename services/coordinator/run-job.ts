@@ -23,6 +23,7 @@ import { runEstimates } from '@thaw/plan/run-estimates.ts';
 import { featureLevelBytes, trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { fullBytes } from '../setup/storage-problem.mjs';
 import { createBlobService } from './adapters/blob-service.ts';
 import { type BlobStore, diskBlobStore } from './adapters/blob-store.ts';
@@ -52,6 +53,7 @@ import { recoveredCheckpoints, recoveredState } from './resume/recover-state.ts'
 import { readHistory } from './resume/run-history.ts';
 import { loadCheckpoint, type StartOptions, type StartState, startState, stateLost } from './resume/start-state.ts';
 import { Coordinator } from './runtime/coordinator.ts';
+import { lostClassCheck } from './runtime/lost-class-check.ts';
 import type { CoordinatorPorts } from './runtime/ports.ts';
 import { type PreprocessorPool, preprocessorPool } from './runtime/preprocessor-pool.ts';
 import { storeArtifacts } from './store-artifacts.ts';
@@ -264,6 +266,9 @@ async function coordinate({
     warn: options.warn,
     ownRequests: options.bucketDeadline,
     isReadable: prepared.remote && readabilityCheck(prepared.remote, prepared.manifest),
+    lostClass: prepared.plan.lacksSamples
+      ? undefined
+      : lostClassCheck(prepared.manifest, objectiveOf(prepared.job.task).labels, prepared.job.data),
     store: { save: (state) => orFullDisk(out, () => store.save(state)) },
     stream: { append: (event) => orFullDisk(out, () => stream.append(event)), project: stream.project },
     sessions,

@@ -2,6 +2,7 @@
 
 import { badSampleLimitOf, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
+import { findLostClass, SplitClasses } from '@thaw/common/data/lost-classes.ts';
 import { type DataManifest, fileNameOf, type SplitName, splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { contentOf, requireOpenable } from '@thaw/common/data/sample-file.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
@@ -18,6 +19,7 @@ import { flipWarnings } from './formats/annotations/keypoints/flip-warnings.ts';
 import { incompleteRowText } from './formats/tables/missing.ts';
 import { findSamples, type IndexedDataset, indexFound, withLikelyCauses } from './index-dataset.ts';
 import type { IndexOptions } from './locate-source.ts';
+import { findMissingClass } from './missing-classes.ts';
 import type { SampleList } from './sample-list.ts';
 import { perSplit } from './splits/per-split.ts';
 import { errorWithAddresses, withAddresses } from './storage/mounts.ts';
@@ -59,6 +61,8 @@ export interface CheckedData {
 export interface TooManyBad {
   /** The scope of the counts: one split, all listed samples, or all action segments ('moments'). */
   readonly of: SplitName | 'listed' | 'moments';
+  /** Set if the counts are those of one class in that scope. */
+  readonly name?: string;
   readonly bad: number;
   readonly samples: number;
   /** Maximum number of bad samples that a job may skip. */
@@ -139,6 +143,12 @@ export async function checkData(
     overLimit(set, unreadable.filter((one) => one.set === set).length, counts[set]),
   );
   const over = [...listingOverLimit, ...splitsOverLimit];
+  const limit = badSampleLimitOf(spec.data);
+  const classes = new SplitClasses(data.manifest.sets.train, data.manifest.classes, dataSpec.labels);
+  const badIds = unreadable.flatMap(({ set, id }) => (set === 'train' ? [id] : []));
+  const lost =
+    findMissingClass(found.listed, dataSpec.labels, limit) ?? findLostClass(classes.of(badIds), classes.all, limit);
+  if (lost && over.length === 0) over.push({ of: 'train', ...lost });
   const bad = new Set(unreadable.map(({ set, id }) => `${set} ${id}`));
   const copies = findDuplicates(data.manifest, bad, contents);
   const withDetails = sourceDetailsFrom(found.listed);

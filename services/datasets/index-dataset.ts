@@ -23,6 +23,7 @@ import { type NumberLabels, readNumbers } from './formats/tables/numbers/number-
 import { type DataSpec, listSamples } from './list-samples.ts';
 import { folderOf, type IndexOptions, locate } from './locate-source.ts';
 import { makeManifest } from './make-manifest.ts';
+import { rejectMissingClass } from './missing-classes.ts';
 import { archivedSamples, archiveWarnings } from './remote/archived-objects.ts';
 import { isInBucket, requireBucketLabels, stampedObjects, withBucketSource } from './remote/bucket-source.ts';
 import { filesOf as remoteFilesOf } from './remote/remote-files.ts';
@@ -72,6 +73,7 @@ export async function indexDataset(spec: DataSpec, options: IndexOptions): Promi
   const found = await findSamples(spec, options);
   try {
     requireFewMissing(found.listed, spec);
+    rejectMissingClass(found.listed, spec.labels, { maxBadSamples: spec.missingMax ?? 0 });
     return await indexFound(found, spec).catch((thrown: unknown) => {
       throw withLikelyCauses(thrown, found);
     });

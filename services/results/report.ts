@@ -121,6 +121,8 @@ export interface Report {
   readonly featureCache?: FeatureCacheReport;
   /** The job's custom column names, which also apply to tables passed for inference. */
   readonly columns?: ColumnNames;
+  /** The job's `data.maxBadSamples`, which also applies to `thaw evaluate`; absent for the default. */
+  readonly maxBadSamples?: number;
   /** The default output format of `thaw label`: the dataset's own annotation format. */
   readonly labelForm?: string;
   /** Video clips only: the upper quartile of the durations of up to 16 training clips, in seconds. */

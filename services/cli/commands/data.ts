@@ -3,6 +3,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
+import { lostClassText } from '@thaw/common/data/lost-classes.ts';
 import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
@@ -197,7 +198,8 @@ export function checkSummary(job: string, checked: CheckedData, { maxBadSamples,
 }
 
 /** Describes a split with too many bad samples: "2 of 4 validation samples (0 allowed)". */
-function overLimitText({ of, bad, samples, allowed }: CheckedData['over'][number]): string {
+function overLimitText({ of, name, bad, samples, allowed }: CheckedData['over'][number]): string {
+  if (name !== undefined) return `${lostClassText({ name, bad, samples })} (${allowed} allowed)`;
   return `${bad} of ${samples} ${of === 'moments' ? 'action segments' : `${of} samples`} (${allowed} allowed)`;
 }
 

@@ -49,7 +49,7 @@ export const errorCatalogue = {
   },
   TooManyBadSamples: {
     retryable: false,
-    summary: 'More samples were unreadable than data.maxBadSamples allows.',
+    summary: 'More samples were unreadable than data.maxBadSamples allows, or most samples of a class were.',
     remedy:
       'Raise `data.maxBadSamples` and run `thaw run --resume OUT`, or repair the files listed and restart with `--overwrite`.',
   },

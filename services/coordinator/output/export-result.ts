@@ -186,11 +186,13 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
 }
 
 function datasetFields({ job, labelForm, clipSeconds }: PreparedJob) {
-  const { columns, ignore, testViews } = job.data;
+  const { columns, ignore, testViews, maxBadSamples, badSampleFloor } = job.data;
   return {
     ...(testViews && { testViews }),
     ...(columns && { columns }),
     ...(ignore && { ignore }),
+    // Only the default limit has a floor.
+    ...(badSampleFloor === undefined && { maxBadSamples }),
     ...(labelForm !== undefined && { labelForm }),
     ...(clipSeconds !== undefined && { clipSeconds }),
   };

@@ -251,7 +251,7 @@ export class Coordinator {
     const now = this.#ports.clock.wall();
     const effects: Effect[] = [];
     let state = this.#state;
-    for (const event of events) {
+    for (const event of [...events, ...this.#lostClassEvents(events)]) {
       const decision = decide(state, event, now);
       state = replanned(decision.state, now, this.#ports.replan);
       effects.push(...decision.effects);
@@ -259,6 +259,16 @@ export class Coordinator {
     }
     invariant(state.outbox.length <= outboxEventsMax, `${state.outbox.length} events are waiting to be published`);
     return { state, effects };
+  }
+
+  /** The objects that a resumed job inherits as unavailable may have been restored, so they get time to recover. */
+  #lostClassEvents(events: readonly CoreEvent[]): CoreEvent[] {
+    const mayHaveLost = ({ kind }: CoreEvent): boolean =>
+      kind === 'badSamples' ||
+      kind === 'badSamplesChanged' ||
+      ((kind === 'restored' || kind === 'stagesFound') && this.#seenSamples.unavailable().length === 0);
+    const message = events.some(mayHaveLost) && this.#ports.lostClass?.(this.#seenSamples.all());
+    return message ? [{ kind: 'broken', code: 'TooManyBadSamples', message }] : [];
   }
 
   async #store(state: JobState): Promise<void> {
@@ -407,6 +417,8 @@ export class Coordinator {
 
   async #export(): Promise<void> {
     try {
+      const lost = this.#ports.lostClass?.(this.#seenSamples.all());
+      if (lost) throw new ThawError('TooManyBadSamples', lost);
       this.post({ kind: 'exported', ...(await this.#ports.exporter.export(this.#state, this.#seenSamples.all())) });
     } catch (thrown) {
       const error = toThawError(thrown);

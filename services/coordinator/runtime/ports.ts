@@ -18,6 +18,7 @@ import type {
   SeenBadSamples,
   StageResult,
 } from '../core/state/state.ts';
+import type { LostClassCheck } from './lost-class-check.ts';
 import type { PreprocessorPool } from './preprocessor-pool.ts';
 
 /** Stores the job's state in one JetStream KV entry, by compare-and-set. */
@@ -104,6 +105,8 @@ export interface CoordinatorPorts {
   readonly ownRequests?: Pick<RetryDeadline, 'problem'> | undefined;
   /** Whether a sample's object can be read now. Absent for a local dataset. */
   readonly isReadable?: ((sample: SamplePosition) => Promise<boolean>) | undefined;
+  /** Absent if the job reads no samples. */
+  readonly lostClass?: LostClassCheck | undefined;
   readonly store: StateStore;
   readonly stream: EventStream;
   readonly sessions: Sessions;

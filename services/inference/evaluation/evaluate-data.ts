@@ -35,6 +35,7 @@ import {
   evaluationText,
   withBadWindows,
 } from './evaluation.ts';
+import { requireFewLostSamples } from './lost-samples.ts';
 
 export interface EvaluateOptions extends DeviceChoice {
   readonly json: boolean;
@@ -75,6 +76,7 @@ export async function evaluateData(
   if (evaluation.count === 0) {
     throw new ThawError('DataInvalid', `DATA: none of ${listed.ids.length} samples can be decoded`);
   }
+  requireFewLostSamples(listed, scored.badSamples, result);
   const { name, task, testViews } = result;
   const json = { name, data, split, ...(testViews && { testViews }), ...evaluation };
   writeText(

@@ -244,3 +244,20 @@ it('evaluation reads texts from the CSV columns that the model was configured wi
     assert.match(readFileSync(files[0] as string).toString('utf8', offset, offset + bytes), text);
   }
 });
+
+it("a table of 0/1 columns needs a column for each of the model's labels", async () => {
+  const read = async (table: string) => {
+    await writeFile(path.join(folder, 'flags.csv'), table);
+    return readLabeledData('flags.csv', { ...options(['blue', 'green', 'red']), task: 'imageTagging' });
+  };
+  await assert.rejects(read('path,red,green\nimages/cat/a.png,1,1\n'), { code: 'DataInvalid', message: /"blue"/ });
+  assert.equal((await read('path,red,green,blue\nimages/cat/a.png,1,0,0\n')).ids.length, 1);
+});
+
+it('missing files and incomplete rows are counted for the limit on bad samples', async () => {
+  await writeFile(path.join(folder, 'gaps.csv'), 'path,label\nimages/cat/a.png,cat\ngone.png,dog\nimages/dog/b.png,\n');
+  assert.deepEqual((await readLabeledData('gaps.csv', options(['cat', 'dog']))).skipped, {
+    count: 2,
+    classes: ['dog'],
+  });
+});

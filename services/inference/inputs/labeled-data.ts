@@ -1,6 +1,7 @@
 // Reads the DATA argument of `thaw evaluate`: a folder, CSV/JSONL file or example dataset that contains only the
 // model's classes.
 
+import { losesClasses } from '@thaw/common/data/lost-classes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
@@ -14,7 +15,9 @@ import { requireSameKeypoints } from '@thaw/datasets/formats/annotations/keypoin
 import { expandPath } from '@thaw/datasets/formats/brace-expansion.ts';
 import { misplacedWarnings, missingWarnings } from '@thaw/datasets/formats/tables/missing.ts';
 import { readNumbers } from '@thaw/datasets/formats/tables/numbers/number-labels.ts';
+import { requireLabelColumns } from '@thaw/datasets/formats/tags/label-coverage.ts';
 import { type LabelColumn, timeRangesOf } from '@thaw/datasets/sample-list.ts';
+import { annotatedNames } from '@thaw/datasets/splits/class-checks.ts';
 import { kindOf } from '@thaw/datasets/storage/mounts.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
@@ -50,6 +53,8 @@ const namesShownMax = 8;
 export interface LabeledData extends LabeledSamples, SampleChoice {
   /** Set where the samples are parts of one text. */
   readonly areParts?: true;
+  /** The number of listed samples that are missing or invalid, and the classes of the missing ones; absent if none is. */
+  readonly skipped?: { readonly count: number; readonly classes: readonly string[] };
 }
 
 /** Reads the data: a path, an s3:// address or example:NAME. Throws SourceNotFound, NotSupported or DataInvalid. */
@@ -90,12 +95,19 @@ async function labeledDataAt(location: string, options: DataOptions): Promise<La
     ledger: new InputLedger({ ignore, skipsRows: true }),
   };
   const sampleOptions = { labels: kind, of: modalityOf(options.task), modelClasses: labels, ...reading };
-  const { samples: listed, column, warnings, areParts } = await listPieces(location, 'DATA', sampleOptions);
+  const {
+    samples: listed,
+    column,
+    warnings,
+    areParts,
+    labelColumns,
+  } = await listPieces(location, 'DATA', sampleOptions);
   const labelWarnings = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];
   for (const warning of [...warnings, ...labelWarnings]) warn?.(warning);
   const { samples, ...choice } = scoredSamples(listed, warn);
   if (labelRules(kind).stored === 'class')
     requireKnownClasses(new Set(samples.map(({ label }) => label)), labels, location);
+  requireLabelColumns({ samples: column, labelColumns }, { labels, owner: 'the model', location: `DATA: ${location}` });
   if (column.skeleton && options.skeleton)
     requireSameKeypoints(column.skeleton, options.skeleton, { location: `DATA: ${location}`, of: 'the model' });
   const sorted = [...samples].sort((a, b) => compareNames(a.id, b.id));
@@ -105,8 +117,15 @@ async function labeledDataAt(location: string, options: DataOptions): Promise<La
   const regions = sorted.flatMap(({ id, regions }) =>
     regions ? remapClasses(regions, (label) => numberOf(label, id)) : [],
   );
+  const missing = new Set(choice.missing);
+  // The split of an invalid row is unknown.
+  const count = missing.size + (choice.split ? 0 : column.missing.length + column.lacking.length);
+  const lostClasses = (losesClasses(kind) ? listed : [])
+    .filter(({ id }) => missing.has(id))
+    .flatMap((one) => (one.regions ? annotatedNames(one, column.annotationClasses) : [one.label]));
   return {
     ...choice,
+    ...(count > 0 && { skipped: { count, classes: lostClasses } }),
     ids: sorted.map(({ id }) => id),
     files: sorted.map(({ file }) => file),
     labels: sorted.map(({ label }) => numbers.numberOf(label)),

@@ -52,6 +52,8 @@ export interface TrainedModel {
   readonly columns?: ColumnNames | undefined;
   /** The job's `data.ignore`. */
   readonly ignore?: readonly string[] | undefined;
+  /** The job's `data.maxBadSamples`; absent for the default. */
+  readonly maxBadSamples?: number | undefined;
   /** Label format of the training data. Absent if Thaw cannot write that format, or if it was not recorded. */
   readonly labelForm?: string | undefined;
   /** The typical duration of the training clips; absent for other samples, or if it was not recorded. */
@@ -74,6 +76,7 @@ const reportSchema = z.object({
   loss: z.looseObject({ kind: z.string() }).default(plainCrossEntropy),
   ignore: z.array(z.string()).optional(),
   columns: z.record(z.string(), z.union([z.string(), z.array(z.string())])).optional(),
+  maxBadSamples: z.number().optional(),
   labelForm: z.string().optional(),
   clipSeconds: z.number().optional(),
   testViews: testViewsSchema.optional(),
@@ -104,11 +107,12 @@ export async function openTrainedModel(
   requireMatchingShapes({ files, graph, labels, task: report.task, inputShape: modality.inputShape(preprocessing) });
   const { weights, file } = await readWeights(files, graph);
   const found = weightsDigest(weights, weightDigestCache(cache));
-  const { name, task, columns, ignore, labelForm, clipSeconds, testViews } = report;
+  const { name, task, columns, ignore, maxBadSamples, labelForm, clipSeconds, testViews } = report;
+  const data = { columns, ignore, maxBadSamples, labelForm };
   const loss = storedLoss(report, files.report);
   const inference = { preprocessing, clipSeconds, testViews, temperature, thresholds, confidenceThreshold };
   if (found === report.weightsDigest)
-    return { name, task, graph, weights, weightsDigest: found, labels, ...inference, loss, columns, ignore, labelForm };
+    return { name, task, graph, weights, weightsDigest: found, labels, ...inference, loss, ...data };
   throw new ThawError(
     'ModelInvalid',
     `${file}: found weights with digest ${found}; expected ${report.weightsDigest} (weightsDigest in ${files.report}). ` +

@@ -140,7 +140,8 @@ export const dataSchema = z
       ),
     maxBadSamples: fraction(
       'Fraction of a split that may be corrupt or missing before the job fails. `thaw data check JOB` lists ' +
-        'these samples. Default: 0.05, or up to 5 samples and at most a quarter of a small split.',
+        'these samples. A class may lose half of its training samples, or this fraction if it is larger. ' +
+        'Default: 0.05, or up to 5 samples and at most a quarter of a small split.',
     ).optional(),
   })
   .describe('The dataset, its splits and its augmentation.');

@@ -55,7 +55,7 @@ export async function writeChaosJob(folder: string, job: ChaosJob): Promise<void
 }
 
 /** The overrides with which the job reads the bucket of serveImages(), and tolerates a denied prefix. */
-export const fromBucket = ['data.source=s3://data/images', 'data.maxBadSamples=0.6'];
+export const fromBucket = ['data.source=s3://data/images', 'data.maxBadSamples=1'];
 
 export async function serveImages(folder: string): Promise<SimulatedBucket> {
   const objects = new Map<string, Buffer>();

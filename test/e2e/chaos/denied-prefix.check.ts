@@ -28,7 +28,7 @@ for (const [where, stage] of [
       await job.until(({ state }) => state === 'Succeeded');
       reread = denied.filter((key) => bucket.presigned.has(key));
     };
-    const data = { ...fields.data, augment: [], maxBadSamples: 0.5 };
+    const data = { ...fields.data, augment: [], maxBadSamples: 1 };
     const train = { ...fields.train, schedule: { stages: [{ name: 'only', ...stage }] } };
     const { out } = await runJob(setup, { replicas: 2, fields: { ...fields, data, train }, disturb });
     const { badSamples, test: tested }: Report = JSON.parse(await readFile(path.join(out, 'report.json'), 'utf8'));
