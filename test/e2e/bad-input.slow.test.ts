@@ -42,6 +42,14 @@ describe('thaw run with bad input', { skip: await skipWithoutEngine() }, () => {
     assert.deepEqual(report.badSamples.listed.map(({ id }) => id).sort(), ['circle/000.png', 'circle/001.png']);
   });
 
+  it('a class that is mostly unreadable fails the run within the limit of each split', async () => {
+    const folder = await aFolder({ spec: { data: { maxBadSamples: 0.5 } } });
+    await corruptImages(folder, 20);
+    const { status, stderr } = await runThaw(['run', 'job.yaml'], { cwd: folder });
+    assert.equal(status, 1);
+    assert.match(stderr, /error \[TooManyBadSamples\] \d+ of \d+ training samples of the class "circle"/);
+  });
+
   it('too many unreadable images fail the run with an error that lists the files', async () => {
     const folder = await aFolder({});
     await corruptImages(folder, 12);

@@ -80,7 +80,7 @@ for (const { task, seed, data, input, isInBucket } of cases) {
       data: {
         source: isInBucket ? 's3://data/list.csv' : 'clips/list.csv',
         shards: 1,
-        maxBadSamples: 0.9,
+        maxBadSamples: 1,
         split: { train: 0.4, validation: 0.3, test: 0.3 },
         ...data,
       },

@@ -58,7 +58,8 @@ async function check(folder: string, ...args: string[]): Promise<CapturedWorld> 
 test('thaw data check lists missing, empty, truncated and duplicate videos', async (context) => {
   const folder = await aSet(context);
   assert.match((await check(folder, 'job.yaml')).stdoutText(), /^job\.yaml: 4 of 18 samples (?!.*short\.mp4)/s);
-  const world = await check(folder, 'job.yaml', '--list', 'bad.csv', '--set', 'model.input.sampling=center');
+  const settings = ['--set', 'model.input.sampling=center', '--set', 'data.maxBadSamples=1'];
+  const world = await check(folder, 'job.yaml', '--list', 'bad.csv', ...settings);
   const lines = world.stdoutText().trimEnd().split('\n');
   assert.match(lines[0] ?? '', /^job\.yaml: 5 of 18 samples .*skips them .*; 1 .*duplicate/);
   const said = lines.slice(1).sort().join('\n');

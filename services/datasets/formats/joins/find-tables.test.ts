@@ -128,7 +128,7 @@ test('a headerless table whose IDs match no file is rejected for that reason', a
   };
   await assert.rejects(indexFiles(context, 'videoClassification', files), {
     code: 'SourceNotFound',
-    message: /40 are missing \(take0, .*take0_color\.mp4/,
+    message: /40 are missing \(labels\.csv:take0, .*take0_color\.mp4/,
   });
 });
 
