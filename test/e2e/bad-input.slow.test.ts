@@ -44,7 +44,7 @@ describe('thaw run with bad input', { skip: await skipWithoutEngine() }, () => {
 
   it('a class that is mostly unreadable fails the run within the limit of each split', async () => {
     const folder = await aFolder({ spec: { data: { maxBadSamples: 0.5 } } });
-    await corruptImages(folder, 20);
+    await corruptImages(folder, 30);
     const { status, stderr } = await runThaw(['run', 'job.yaml'], { cwd: folder });
     assert.equal(status, 1);
     assert.match(stderr, /error \[TooManyBadSamples\] \d+ of \d+ training samples of the class "circle"/);
