@@ -16,13 +16,13 @@ export interface LostClass {
 }
 
 /** The number of samples by class name. */
-export type ClassCounts = ReadonlyMap<string, number>;
+export type CountsByName = ReadonlyMap<string, number>;
 
 /** A class may lose this fraction of its samples, or `data.maxBadSamples` if that is larger. */
 const lostFractionMax = 0.5;
 
 /** Returns the class with the largest fraction of bad samples, if that is above the limit. */
-export function findLostClass(lost: ClassCounts, all: ClassCounts, limit: BadSampleLimit): LostClass | undefined {
+export function findLostClass(lost: CountsByName, all: CountsByName, limit: BadSampleLimit): LostClass | undefined {
   const maxBadSamples = Math.max(lostFractionMax, limit.maxBadSamples);
   const found = Array.from(lost, ([name, bad]) => {
     const samples = all.get(name) ?? bad;
@@ -32,7 +32,7 @@ export function findLostClass(lost: ClassCounts, all: ClassCounts, limit: BadSam
 }
 
 /** Counts class names, in addition to the counts `before`. */
-export function countClasses(names: Iterable<string>, before: ClassCounts = new Map()): ClassCounts {
+export function countClasses(names: Iterable<string>, before: CountsByName = new Map()): CountsByName {
   const counts = new Map(before);
   for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
   return counts;
@@ -56,20 +56,20 @@ export class SplitClasses {
   readonly #columns: LabeledColumns;
   readonly #classes: readonly string[];
   readonly #byId = new Map<string, readonly string[]>();
-  #all: ClassCounts | undefined;
+  #all: CountsByName | undefined;
 
   constructor(columns: LabeledColumns, classes: readonly string[], kind: LabelKind | undefined) {
     this.#columns = losesClasses(kind) ? columns : { ids: [], labels: [] };
     this.#classes = classes;
   }
 
-  get all(): ClassCounts {
+  get all(): CountsByName {
     this.#all ??= countClasses(Array.from({ length: this.#columns.ids.length }, (_, row) => this.#namesAt(row)).flat());
     return this.#all;
   }
 
   /** The counts of the samples with these ids. */
-  of(ids: readonly string[]): ClassCounts {
+  of(ids: readonly string[]): CountsByName {
     for (const id of ids) if (!this.#byId.has(id)) this.#byId.set(id, this.#lookUp(id));
     return countClasses(ids.flatMap((id) => this.#byId.get(id) ?? []));
   }
