@@ -29,6 +29,7 @@ export function dataSpecOf({ task, data, repeat }: Pick<JobSpec, 'task' | 'data'
     ignore,
     format: formatOf(data),
     split: resolveSplit(split, repeat),
+    ...(split.train !== undefined && { splitsAgain: true }),
     ...(isAutomatic && hasClips({ task }) && { heldOutMax: actualSize(10_000) }),
     ...(task === 'videoClassification' && { hasHeadSearch: true }),
     labels: objectiveOf(task).labels,

@@ -33,8 +33,8 @@ const idsOf = ({ sets }: DataManifest): string[] => splitNames.flatMap((name) =>
 
 test('class folders are indexed in sorted order and split with stratification', async (context) => {
   const folder = await folderWith(context, classFolders('set', ['b', 'a']));
-  const { manifest, root, format, dividedBy } = await indexed(folder);
-  assert.deepEqual([root, format, dividedBy], [path.join(folder, 'set'), 'imageFolder', 'fractions']);
+  const { manifest, root, format } = await indexed(folder);
+  assert.deepEqual([root, format], [path.join(folder, 'set'), 'imageFolder']);
   assert.deepEqual(manifest.classes, ['a', 'b']);
   assert.deepEqual(countsOf(manifest), [12, 4, 4]);
   for (const name of splitNames) {
@@ -117,8 +117,7 @@ test('with a separate folder for each split, sample IDs start with the split nam
   };
   const folder = await folderWith(context, files);
   const split = { kind: 'explicit', train: 'file:train', validation: 'file:val', test: 'file:test' } as const;
-  const { manifest, dividedBy } = await indexed(folder, { source: 'file:.', split });
-  assert.equal(dividedBy, 'folders');
+  const { manifest } = await indexed(folder, { source: 'file:.', split });
   assert.deepEqual(countsOf(manifest), [20, 2, 3]);
   assert.deepEqual([...manifest.sets.validation.ids], ['validation/a/0.png', 'validation/a/1.png']);
   assert.deepEqual([...manifest.sets.validation.paths], ['val/a/0.png', 'val/a/1.png']);
@@ -154,11 +153,11 @@ const csvRows = (rows: readonly string[]): Record<string, string> => ({
   ...Object.fromEntries(rows.filter((row) => !row.startsWith('.')).map((row) => [row.split(',')[0] as string, row])),
 });
 
-test('a split column overrides the split fractions', async (context) => {
-  const rows = splitNames.flatMap((set) => ['a', 'b'].map((label) => `${set}-${label}.png,${label},${set},p`));
+test('a split column defines the splits', async (context) => {
+  const rows = splitNames.flatMap((set) => ['a', 'b'].map((label) => `${set}-${label}.png,${label},${set},${set}`));
   const folder = await folderWith(context, csvRows(rows));
-  const { manifest, dividedBy, root } = await indexed(folder, { source: 'file:set.csv' });
-  assert.deepEqual([dividedBy, root], ['column', folder]);
+  const { manifest, root } = await indexed(folder, { source: 'file:set.csv' });
+  assert.equal(root, folder);
   for (const set of splitNames) assert.deepEqual([...manifest.sets[set].ids], [`${set}-a.png`, `${set}-b.png`]);
 });
 
@@ -303,12 +302,11 @@ test('skipped files and suspicious class names cause warnings', async (context) 
   assert.deepEqual(others, []);
 });
 
-test('a byte-identical file in two splits causes a warning', async (context) => {
+test('a dataset of byte-identical files is refused', async (context) => {
   const files = classFolders('set', ['a', 'b'], 40);
   const same = Object.fromEntries(Object.keys(files).map((name) => [name, 'the same']));
   const folder = await folderWith(context, same);
-  const { warnings } = await indexed(folder);
-  assert.match(warnings.join(), /^32 files .*across splits.*: validation .* = train a\/\d+\.png/);
+  await assert.rejects(indexed(folder), { code: 'DataInvalid', message: /16 of 16 test samples are related/ });
   assert.deepEqual((await indexed(await folderWith(context, files))).warnings, []);
 });
 
@@ -375,16 +373,16 @@ test('a dataset error reports the combined count of missing files and incomplete
   );
 });
 
-test('tars selected by a brace pattern form one dataset, which is checked for duplicates across splits', async (context) => {
+test('tars selected by a brace pattern form one dataset', async (context) => {
   const folder = await temporaryFolder(context);
   const tar = (first: string) => tarFile({ '1.png': first, '1.cls': 'a', '2.png': `not ${first}`, '2.cls': 'b' });
-  await writeFiles(folder, { 'set/train.tar': tar('one'), 'set/val.tar': tar('two'), 'set/test.tar': tar('one') });
-  const { root, format, warnings } = await indexed(folder, {
+  await writeFiles(folder, { 'set/train.tar': tar('one'), 'set/val.tar': tar('two'), 'set/test.tar': tar('three') });
+  const { root, format, manifest } = await indexed(folder, {
     source: 'file:set/{train,val,test}.tar',
     of: imageModality,
   });
   assert.deepEqual([root, format], [path.join(folder, 'set'), 'webdataset']);
-  assert.match(warnings.join(), /2 images .*across splits/);
+  assert.deepEqual(countsOf(manifest), [2, 2, 2]);
 });
 
 test('splitting with data.split.group set to "path" is allowed for a dataset of class folders', async (context) => {

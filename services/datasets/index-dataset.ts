@@ -3,13 +3,14 @@
 
 import { type Column, type DigestColumn, TextList } from '@thaw/common/data/columns.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
-import type { DataManifest, SplitName } from '@thaw/common/data/manifest.ts';
+import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
+import { hashSplitOf } from '@thaw/job/resolve.ts';
 import type { DataFormat } from '@thaw/job/resolved-job.ts';
 import { digestUpTo, FileDigestColumn, type StampedFiles } from './digests/digest-files.ts';
 import { listWithExtraction } from './extracted-samples.ts';
@@ -28,14 +29,16 @@ import { isInBucket, requireBucketLabels, stampedObjects, withBucketSource } fro
 import { filesOf as remoteFilesOf } from './remote/remote-files.ts';
 import { isOnWeb, listWeb } from './remote/web-source.ts';
 import type { LabelColumn, ListedSample, SampleList } from './sample-list.ts';
-import { type AssignedSplits, assignSplits, completeReading } from './splits/assign-splits.ts';
+import { assignSplits, completeReading } from './splits/assign-splits.ts';
 import { requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
 import { collectTags } from './splits/collect-tags.ts';
 import { duplicateIndices, duplicateWarnings, type HashedSample } from './splits/duplicates.ts';
 import { labelWarnings } from './splits/label-checks.ts';
+import { hasFileNames, noGrouping } from './splits/likely-groups.ts';
+import { namedCopies } from './splits/named-copies.ts';
 import { groupFolds } from './splits/selection-folds.ts';
-import type { Duplicates } from './splits/split-duplicates.ts';
-import { textCopyWarnings } from './splits/text-copies.ts';
+import { type Duplicates, withGroups } from './splits/split-duplicates.ts';
+import { textCopies } from './splits/text-copies.ts';
 import type { BucketFolder } from './storage/bucket-folder.ts';
 import { errorWithAddresses, withAddresses } from './storage/mounts.ts';
 
@@ -46,8 +49,6 @@ export interface IndexedDataset {
   readonly format: DataFormat;
   /** The summary of how the dataset was read. */
   readonly reading: DataReading;
-  /** How the splits were determined. */
-  readonly dividedBy: AssignedSplits['dividedBy'];
   /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
   /** The subset of `warnings` about parsing and splitting. */
@@ -123,8 +124,8 @@ export async function indexFound(
   if (hasClasses) requireClasses(labelClasses, listed, location);
   const divide = (duplicates?: Duplicates) => {
     const assigned = assignSplits(listed, { ...spec, duplicates });
-    const { sets, dividedBy } = assigned;
-    requireSamples(listed, { sets, split, dividedBy });
+    const { sets } = assigned;
+    requireSamples(listed, { ...assigned, split });
     const tags = labelRules(labels).stored === 'classSet' ? collectTags(listed, sets, location) : null;
     const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
     const classes = hasClasses ? labelClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, location }));
@@ -134,33 +135,25 @@ export async function indexFound(
   // The first split validates the listing before any file is hashed.
   const provisional = divide();
   const files = await filesOf();
-  const duplicates = duplicatesIn(listed, files);
+  const duplicates = duplicatesIn(listed, files, spec);
   const { assigned, classWarnings, classes, labelsRead } = duplicates?.size ? divide(duplicates) : provisional;
-  const { sets, dividedBy } = assigned;
-  const copyWarnings = spec.of.canBeInline && !('stamps' in files) ? textCopyWarnings(listed, sets, files) : [];
+  const { sets } = assigned;
   const noun = listed.offsets.length > 0 ? spec.of.noun : 'file';
   const limit = { maxBadSamples: spec.missingMax ?? 0, badSampleFloor: spec.badSampleFloor };
   const fileWarnings = [
     ...(bucket ? archiveWarnings(await archivedSamples(bucket, listed), sets, limit) : []),
     ...('stamps' in files ? unreadWarnings(files) : []),
-    ...duplicateWarnings(repeatedSamples(listed, sets, files), noun),
+    ...duplicateWarnings(repeatedSamples(listed, files), noun),
   ];
   const pathOf = bucket && ((file: string) => bucket.objectPath(file));
   const folds = spec.hasHeadSearch && groupFolds(listed, sets, spec);
   const manifest = makeManifest({ listed, sets, folds, classes, labelOf: labelsRead.numberOf, files, root, pathOf });
-  const listingWarnings = [
-    ...warnings,
-    ...assigned.warnings,
-    ...labelsRead.warnings,
-    ...classWarnings,
-    ...copyWarnings,
-  ];
+  const listingWarnings = [...warnings, ...labelsRead.warnings, ...classWarnings];
   return {
     manifest,
     root: bucket?.root.shown ?? root,
     format,
     reading: withAddresses(completeReading(reading, listed, assigned)),
-    dividedBy,
     missing: [...listed.missing, ...listed.lacking.map(({ id }) => id)],
     warnings: withAddresses([...listingWarnings, ...skipWarnings, ...fileWarnings]),
     listingWarnings: withAddresses(listingWarnings),
@@ -242,8 +235,22 @@ async function findWebSamples(spec: DataSpec, options: ListOptions): Promise<Omi
   return { ...found, listed: samples, filesOf: async () => looked };
 }
 
-/** Returns the samples with equal bytes and time ranges; undefined if the split does not depend on them. */
-export function duplicatesIn(listed: SampleList, files: FileDigestColumn | StampedFiles): Duplicates | undefined {
+/** Returns the samples that are copies of each other, by their contents or names; undefined if none are known. */
+export function duplicatesIn(
+  listed: SampleList,
+  files: FileDigestColumn | StampedFiles,
+  { of, split }: Pick<DataSpec, 'of' | 'split'>,
+): Duplicates | undefined {
+  // The time ranges of one file have its name, and stay together anyway.
+  const trustsNames = hasFileNames(listed, of) && !listed.timeRanges && hashSplitOf(split).group !== noGrouping;
+  return withGroups(exactDuplicates(listed, files), [
+    ...(of.canBeInline && !('stamps' in files) ? textCopies(listed, files) : []),
+    ...(trustsNames ? namedCopies(listed) : []),
+  ]);
+}
+
+/** Returns the samples with equal bytes and time ranges. */
+function exactDuplicates(listed: SampleList, files: FileDigestColumn | StampedFiles): Duplicates | undefined {
   if ('stamps' in files && !files.copies) return undefined;
   return new Map(
     Array.from(copiesAmong(files), ([index, content]) => {
@@ -256,17 +263,15 @@ export function duplicatesIn(listed: SampleList, files: FileDigestColumn | Stamp
 /** Returns the index of each sample whose file has a known copy, with a key for its content. */
 function copiesAmong(files: FileDigestColumn | StampedFiles): Iterable<readonly [number, string]> {
   if ('stamps' in files) return files.copies ?? [];
-  return Array.from(duplicateIndices(files.digests), (index) => [index, files.digests.at(index) as string]);
+  // Empty files are failed downloads rather than copies.
+  const indices = duplicateIndices(files.digests).filter((index) => files.bytes[index] !== 0);
+  return Array.from(indices, (index) => [index, files.digests.at(index) as string]);
 }
 
-function repeatedSamples(
-  listed: SampleList,
-  sets: readonly SplitName[],
-  files: FileDigestColumn | StampedFiles,
-): HashedSample[] {
+function repeatedSamples(listed: SampleList, files: FileDigestColumn | StampedFiles): HashedSample[] {
   return Array.from(copiesAmong(files), ([index, sha256]) => {
     const { id, label, timeRange } = listed.at(index) as ListedSample;
-    return { id, label, timeRange, set: sets[index] as SplitName, sha256 };
+    return { id, label, timeRange, sha256 };
   });
 }
 

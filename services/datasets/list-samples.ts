@@ -21,6 +21,8 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   /** Format of the source; detected if absent. */
   readonly format?: DataFormat | undefined;
   readonly split: ResolvedSplit;
+  /** Set if the job has its own fractions, which replace the dataset's splits. */
+  readonly splitsAgain?: true;
   /** See `Fractions`. */
   readonly heldOutMax?: number | undefined;
   /** Set if the job may search for its head, which needs folds that keep groups intact. */

@@ -17,11 +17,12 @@ import type { FileDigestColumn, StampedFiles } from './digests/digest-files.ts';
 import { remapClasses } from './formats/annotations/classes/remap-classes.ts';
 import type { ListedSample, SampleList } from './sample-list.ts';
 import { perSplit } from './splits/per-split.ts';
+import type { Assignment } from './splits/related-samples.ts';
 
 export interface ManifestParts {
   readonly listed: SampleList;
   /** The split of each sample. */
-  readonly sets: readonly SplitName[];
+  readonly sets: Assignment;
   /** Each sample's fold in a head search, if its group determines that. */
   readonly folds?: Uint8Array | undefined;
   readonly classes: readonly string[];
@@ -41,7 +42,7 @@ export function makeManifest(parts: ManifestParts): DataManifest {
   // A numeric label is hashed as written, unless its value depends on the column's notation.
   const hashedLabel = (label: string): string =>
     classes.length > 0 || Number(label) === labelOf(label) ? label : String(labelOf(label));
-  const order = listed.ids.order();
+  const order = listed.ids.order().filter((index) => sets[index] !== null);
   const { skeleton } = listed;
   const hash = createHash('sha256').update(JSON.stringify(skeleton ? [classes, skeleton] : classes));
   let text = '';

@@ -204,6 +204,12 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     return { length, at, [Symbol.iterator]: () => eachOf({ length, at }) };
   }
 
+  /** Returns the name of a sample's tar member, or the path of its file, relative to the root if it is inside. */
+  nameOf({ id, file, offset }: ListedSample): string {
+    if (offset !== undefined) return id;
+    return file.startsWith(this.#root) ? file.slice(this.#root.length) : file;
+  }
+
   /** Renames labels. */
   rename(nameOf: (label: string) => string): void {
     this.#labels.names = this.#labels.names.map(nameOf);

@@ -41,9 +41,9 @@ const refused: readonly (readonly [what: string, changes: Fields, start: string]
     'spec.retention.onExceed: ',
   ],
   [
-    'a fold combined with split folders',
-    split({ ...fractionsGone, folders, fold: '1/3' }),
-    'spec.data.split.fold: found 1/3',
+    'a fold combined with an official split',
+    split({ ...fractionsGone, official: true, fold: '1/3' }),
+    'spec.data.split.official: ',
   ],
   [
     'folds in a recurring job',
@@ -84,7 +84,7 @@ const refused: readonly (readonly [what: string, changes: Fields, start: string]
   ['split fractions that sum to less than 1', split({ train: 0.5 }), 'spec.data.split: '],
   ['a validation fraction of 0', split({ train: 0.9, validation: 0 }), 'spec.data.split.validation: found 0'],
   ['a test fraction of 0', split({ train: 0.9, test: 0 }), 'spec.data.split.test: found 0'],
-  ['split fractions combined with split folders', split({ folders }), 'spec.data.split: '],
+  ['split fractions combined with an official split', split({ official: true }), 'spec.data.split.official: '],
   ...Object.keys(fractionsGone).map((set): (typeof refused)[number] => [
     `a fraction for ${set} with folders`,
     split({ ...fractionsGone, folders, [set]: 0.5 }),

@@ -101,7 +101,12 @@ function splitProblems({ data: { split } }: Spec): Problem[] {
       message: 'found 0; expected more than 0, because every split needs samples',
     }));
   if (split.fold !== undefined) problems.push(...foldProblems(split.fold));
-  if (split.folders) return [...problems, ...folderProblems(split)];
+  if (split.folders) problems.push(...folderProblems(split));
+  if (split.official && (given.length > 0 || split.fold !== undefined)) {
+    const message =
+      "found true together with fractions or a fold, which replace the dataset's splits; remove one of the two";
+    problems.push({ path: [...path, 'official'], message });
+  }
   if (given.length > 0 && given.length < 3) {
     problems.push({ path, message: 'found only some of train, validation and test; expected all three' });
   } else if (given.length === 3 && Math.abs(sumOf(given) - 1) > 1e-6) {
@@ -117,19 +122,9 @@ function foldProblems(fold: string): Problem[] {
   return [{ path: ['spec', 'data', 'split', 'fold'], message: `found ${fold}; ${expected}` }];
 }
 
-function folderProblems({ train, validation, test, group, fold, folders }: Spec['data']['split']): Problem[] {
+function folderProblems({ group, folders }: Spec['data']['split']): Problem[] {
   const path = ['spec', 'data', 'split'];
   const problems: Problem[] = [];
-  if (fold !== undefined) {
-    const expected = 'expected one source with all samples, which cross-validation splits itself';
-    problems.push({
-      path: [...path, 'fold'],
-      message: `found ${fold} together with folders, which define a test set; ${expected}`,
-    });
-  }
-  if ([train, validation, test].some((value) => value !== undefined)) {
-    problems.push({ path, message: 'found fractions and folders; expected one of the two' });
-  }
   if (group !== undefined) {
     const message = `found "${group}" together with folders, which already define the splits; remove group`;
     problems.push({ path: [...path, 'group'], message });

@@ -181,6 +181,7 @@ const flips: Readonly<Record<string, Flip>> = {
   'spec.data.split.test': flip('result', 0.1 + 1e-7),
   'spec.data.split.group': flip('result', 'patient'),
   'spec.data.split.fold': flip('result', '2/3'),
+  'spec.data.split.official': flip('result', true, folders),
   'spec.data.split.folders.train': flip('place', 'file:d', folders),
   'spec.data.split.folders.validation': flip('place', 'file:d', folders),
   'spec.data.split.folders.test': flip('place', 'file:d', folders),

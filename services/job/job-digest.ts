@@ -2,7 +2,7 @@
 // that cannot affect the weights: the name, the number and placement of trainers, and source and output paths.
 
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
-import type { ResolvedJob } from './resolved-job.ts';
+import type { ResolvedJob, ResolvedSplit } from './resolved-job.ts';
 
 export function jobDigest(job: ResolvedJob, digests: { readonly model: Digest; readonly data: string }): Digest {
   return digestOfJson({ ...decisiveFields(job), digests });
@@ -39,8 +39,12 @@ export function withoutSources({ model, data, retention }: ResolvedJob) {
   return {
     // Adapters loaded from a file are already covered by the model digest.
     model: { ...modelRules, ...(adapters && 'rank' in adapters && { adapters }) },
-    data: { ...digestedData, split: split.kind === 'explicit' ? { kind: split.kind } : split },
+    data: { ...digestedData, split: split.kind === 'explicit' ? withoutFolders(split) : split },
     // The data digest covers the previous task's samples.
     retention: retention && { maxDrop: retention.maxDrop, onExceed: retention.onExceed },
   };
+}
+
+function withoutFolders({ train: _train, validation: _validation, test: _test, ...settings }: ResolvedSplit) {
+  return settings;
 }

@@ -13,7 +13,7 @@ import type { JobFacts, StageFacts } from './job-facts.ts';
 import { trainSizeOf } from './job-facts.ts';
 import type { ParsedJob } from './parse.ts';
 import { resolveLoss, resolveModel } from './resolve-model.ts';
-import type { ResolvedData, ResolvedJob, ResolvedRetention, ResolvedSplit } from './resolved-job.ts';
+import type { HashSplit, ResolvedData, ResolvedJob, ResolvedRetention, ResolvedSplit } from './resolved-job.ts';
 import { batchOf } from './rules/batch-rules.ts';
 import { withHeadSamples } from './rules/bounded-head.ts';
 import { probeWidthOf } from './rules/linear-probe.ts';
@@ -128,7 +128,19 @@ function requireCropped(task: JobSpec['task'], views: TestViews | undefined, set
 }
 
 export function resolveSplit(split: JobSpec['data']['split'], repeat?: JobSpec['repeat']): ResolvedSplit {
-  if (split.folders) return { kind: 'explicit', ...split.folders };
+  const official = split.official && { isOfficial: true as const };
+  const byHash = resolveHashSplit(split, repeat);
+  if (!split.folders) return { ...byHash, ...official };
+  const splitsAgain = split.train !== undefined || split.fold !== undefined;
+  return { kind: 'explicit', ...split.folders, ...(splitsAgain && { again: byHash }), ...official };
+}
+
+/** Returns the settings for splitting by hash, which also apply if the dataset's own splits are replaced. */
+export function hashSplitOf(split: ResolvedSplit): HashSplit {
+  return split.kind === 'hash' ? split : (split.again ?? resolveHashSplit({}));
+}
+
+function resolveHashSplit(split: JobSpec['data']['split'], repeat?: JobSpec['repeat']): HashSplit {
   const { train = 0.8, validation = 0.1, test = 0.1, group, fold } = split;
   return {
     kind: 'hash',

@@ -92,19 +92,31 @@ export interface ResolvedData extends BadSampleLimit {
 /**
  * How the dataset is split: by the hash of each sample's (or group's) ID, stratified by class, or by explicit sources.
  */
-export type ResolvedSplit =
-  | {
-      readonly kind: 'hash';
-      readonly train: number;
-      readonly validation: number;
-      readonly test: number;
-      readonly group?: string;
-      /** The test fold; absent without cross-validation. */
-      readonly fold?: Fold;
-      /** Set if a sample's split must not depend on the other samples, as in a recurring job. */
-      readonly isStable?: true;
-    }
-  | { readonly kind: 'explicit'; readonly train: string; readonly validation: string; readonly test: string };
+export type ResolvedSplit = (HashSplit | ExplicitSplit) & {
+  /** Set if the dataset's own splits are kept even if they leak. */
+  readonly isOfficial?: true;
+};
+
+export interface HashSplit {
+  readonly kind: 'hash';
+  readonly train: number;
+  readonly validation: number;
+  readonly test: number;
+  readonly group?: string;
+  /** The test fold; absent without cross-validation. */
+  readonly fold?: Fold;
+  /** Set if a sample's split must not depend on the other samples, as in a recurring job. */
+  readonly isStable?: true;
+}
+
+interface ExplicitSplit {
+  readonly kind: 'explicit';
+  readonly train: string;
+  readonly validation: string;
+  readonly test: string;
+  /** Set if the job pools the three sources, and splits them again. */
+  readonly again?: HashSplit;
+}
 
 export interface ResolvedTrain {
   readonly seed: number;

@@ -453,7 +453,7 @@ test('model.input.size sets the input shape of a model with a dynamic size', asy
   assert.deepEqual(graph.layers[0]?.outputShape, [32, 32, 3]);
 });
 
-test('a CSV file with a "split" column defines the splits, so split fractions are rejected', async (context) => {
+test('a CSV file with a "split" column defines the splits', async (context) => {
   const at = await temporaryFolder(context);
   await cp(folder, at, { recursive: true });
   const rows = ['train', 'validation', 'test'].flatMap((set, i) =>
@@ -461,10 +461,6 @@ test('a CSV file with a "split" column defines the splits, so split fractions ar
   );
   await writeFile(path.join(at, 'set.csv'), `path,label,split\n${rows.join('\n')}\n`);
   const source = 'file:set.csv';
-  await assert.rejects(prepare(data({ source }), { baseDir: at }), {
-    code: 'JobInvalid',
-    message: /^job\.yaml:21:7: spec\.data\.split: found fractions, .* "split"/,
-  });
   const { plan, dataRoot } = await prepare(data({ source, split: undefined }), { baseDir: at });
   assert.deepEqual(plan.samples, { train: 3, validation: 3, test: 3 });
   assert.equal(dataRoot, at);

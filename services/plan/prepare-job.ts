@@ -5,7 +5,6 @@
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { trainersHaveTensorflow } from '@thaw/common/environment/tensorflow-library.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { type ChunkedData, chunkSamples } from '@thaw/datasets/chunking/chunk-samples.ts';
 import type { ChunkingCallback } from '@thaw/datasets/chunking/chunking-progress.ts';
@@ -127,7 +126,6 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   );
   dataset ??= await index(await eosTokenFor(spec.task, pretrained.source.tokenizer));
   const data = dataset;
-  requireOneSplit(spec, data);
   const { source, samples } = pretrained;
   const chunking = { modality: modalityOf(spec.task), spec, source, cacheDirectory, cutting };
   const cut = stored
@@ -164,15 +162,6 @@ function withRecipe(parsed: ParsedJob, { source, trunk }: Pretrained, facts: Job
     parsed: { ...parsed, job: { ...parsed.job, spec: applyRules(loraJobRules, spec, known) } },
     facts: { ...facts, samples: { ...facts.samples, augment }, search },
   };
-}
-
-/** Rejects split fractions if a column assigns the splits, because the fractions would be ignored. */
-function requireOneSplit({ data: { split } }: JobSpec, { dividedBy }: IndexedDataset): void {
-  if (dividedBy !== 'column' || split.train === undefined) return;
-  throw new ThawError(
-    'JobInvalid',
-    'spec.data.split: found fractions, but the dataset assigns the splits, by a column "split" or by file names; remove one of the two',
-  );
 }
 
 /** Collects the defaults that come from the model and the dataset. */

@@ -72,3 +72,7 @@ test("a warning is given if fine-tuning does not lower a language model's perple
     [['noBetterThanBaseline'], []],
   );
 });
+
+test('an official split with leakage causes a warning', () => {
+  assert.deepEqual([kindsOf({ leaked: 3 }), kindsOf({})], [['leakyOfficialSplit'], []]);
+});

@@ -9,7 +9,15 @@ type Tested = Pick<Report, 'test' | 'baseline'>;
 
 export function concernsOf(report: Tested): Concern[] {
   if (report.test.count === 0) return [];
-  return [baselineConcern(report), pretrainedConcern(report), lossConcern(report)].filter((one) => one !== null);
+  return [leakConcern(report), baselineConcern(report), pretrainedConcern(report), lossConcern(report)].filter(
+    (one) => one !== null,
+  );
+}
+
+function leakConcern({ test: { leaked } }: Tested): Concern | null {
+  if (!leaked) return null;
+  const found = `the official split leaks: training samples are related to ${plural(leaked, 'test sample')}`;
+  return { kind: 'leakyOfficialSplit', reason: `${found}, so the test metrics overstate the results on new data` };
 }
 
 /** A model that closes less than this share of the gap between the baseline and a perfect score is no better. */

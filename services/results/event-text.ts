@@ -24,7 +24,7 @@ import type {
 import { idleText, slowExchangeText } from './advice-text.ts';
 import { chosenHeadText } from './head-text.ts';
 import type { JobEvent } from './job-event.ts';
-import { lossSummary, metricsSummary } from './metric-text.ts';
+import { leakLabel, lossSummary, metricsSummary } from './metric-text.ts';
 import { epochInStage, type ObservedRun, stageOf } from './observed-run.ts';
 
 export interface EventText {
@@ -271,8 +271,8 @@ function resumedText(
 
 type Tested = Extract<JobEvent, { readonly kind: 'tested' }>;
 
-function testedText({ test, epoch }: Tested, run: ObservedRun): string {
-  return `test of epoch ${epochInStage(run, epoch)}: ${metricsText(test)}`;
+function testedText({ test, epoch, leaked }: Tested, run: ObservedRun): string {
+  return `test of epoch ${epochInStage(run, epoch)}: ${metricsText(test)}${leakLabel({ leaked })}`;
 }
 
 function metricsText(test: Metrics): string {

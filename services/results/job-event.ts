@@ -313,7 +313,7 @@ export type LogEntry =
   /** The calibration temperature was fitted on the validation set. */
   | { readonly kind: 'calibrated'; readonly temperature: number; readonly samples: number }
   /** The selected weights were evaluated on the test set. */
-  | { readonly kind: 'tested'; readonly test: Metrics; readonly epoch: number }
+  | { readonly kind: 'tested'; readonly test: Metrics; readonly epoch: number; readonly leaked?: number }
   /** The job has succeeded. */
   | { readonly kind: 'jobSucceeded'; readonly weightsDigest: string; readonly steps: number }
   /** The job has failed. */

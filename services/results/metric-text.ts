@@ -77,6 +77,16 @@ export function namedMetricText({ name, title, value }: NamedMetric): string {
   return `${title} ${metricText(name, value)}`;
 }
 
+/** Returns the field that marks a test score from an official split with leakage, to store it with the metrics. */
+export function leakOf({ leaked }: { readonly leaked?: number | undefined } = {}): { readonly leaked?: number } {
+  return leaked ? { leaked } : {};
+}
+
+/** The label that follows a test score from an official split with leakage; empty for any other score. */
+export function leakLabel(test: object = {}): string {
+  return 'leaked' in test && test.leaked ? ' (leaky official split)' : '';
+}
+
 export function metricTitle(name: string): string {
   return metricRules.get(name)?.title ?? name;
 }

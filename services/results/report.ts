@@ -217,6 +217,8 @@ export interface TestReport extends TestDetails {
   /** The epoch whose weights were tested and exported. */
   readonly epoch: number;
   readonly badSamples: number;
+  /** With `data.split.official`: the number of test samples that are related to training samples; absent if none is. */
+  readonly leaked?: number;
   /** Metrics after temperature scaling; absent in jobs without output.calibrate. */
   readonly calibrated?: CalibratedReport;
   /** Confidence intervals of the metrics. Absent if no test sample could be read. */
@@ -229,7 +231,7 @@ export interface TestReport extends TestDetails {
 
 export interface Concern {
   /** `withinNoise`: the metric is better than the baseline, but its confidence interval includes the baseline. */
-  readonly kind: 'noBetterThanBaseline' | 'withinNoise' | 'lossWorseThanChance';
+  readonly kind: 'noBetterThanBaseline' | 'withinNoise' | 'lossWorseThanChance' | 'leakyOfficialSplit';
   readonly reason: string;
 }
 

@@ -82,7 +82,7 @@ export async function openCorpus(
       train: repeated(train, train.regions ? Math.min(samples, annotatedSamplesMax) : samples),
     };
     const facts = { format: job.data.format, missing: [], warnings: [], listingWarnings: [], reading: { unused: [] } };
-    const dataset = { ...facts, root, dividedBy: 'fractions' as const, manifest: { ...manifest, sets } };
+    const dataset = { ...facts, root, manifest: { ...manifest, sets } };
     return prepare({
       ...options,
       set,

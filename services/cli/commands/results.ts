@@ -12,7 +12,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { claimOutput, type JobMarker, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
-import { mainMetric, metricText } from '@thaw/results/metric-text.ts';
+import { leakLabel, mainMetric, metricText } from '@thaw/results/metric-text.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readReport } from '@thaw/results/run-files.ts';
 import { inferenceCommand } from '@thaw/tasks/tasks.ts';
@@ -100,7 +100,7 @@ function resultText(result: StoredResult, nameWidth: number): string {
   const { name, state, changedAt } = result;
   const main = mainMetric(result);
   const when = changedAt.slice(0, 16).replace('T', ' ');
-  const measured = main === null ? '' : `  ${main.title} ${metricText(main.name, main.value)}`;
+  const measured = main === null ? '' : `  ${main.title} ${metricText(main.name, main.value)}${leakLabel(result)}`;
   return `${name.padEnd(nameWidth)}  ${when} UTC  ${state.toLowerCase()}${measured}`;
 }
 

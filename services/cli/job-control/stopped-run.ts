@@ -3,7 +3,7 @@
 
 import type { JobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
-import { metricsIn } from '@thaw/results/metric-text.ts';
+import { leakOf, metricsIn } from '@thaw/results/metric-text.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readEventLines, readReport } from '@thaw/results/run-files.ts';
 import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
@@ -26,7 +26,7 @@ export async function readStoppedRun(out: string, mark: JobMarker): Promise<Stop
   if (mark.state === 'Succeeded') {
     const report = await readReport(out);
     const { weightsDigest } = report;
-    const test = metricsIn(report.test);
+    const test = { ...metricsIn(report.test), ...leakOf(report.test) };
     return { name, state: 'Succeeded', jobDigest, weightsDigest, test, seconds: report.seconds.total };
   }
   const last = mark.pid === null ? await lastEvent(out) : null;

@@ -55,7 +55,7 @@ export function foldsOfJob(world: World, parsed: ParsedJob, options: FoldOptions
       s3,
       fetching: downloadReporter(world),
     });
-    return selectionFolds(listed, { ...spec, duplicates: duplicatesIn(listed, await filesOf()) }, options);
+    return selectionFolds(listed, { ...spec, duplicates: duplicatesIn(listed, await filesOf(), spec) }, options);
   };
   return withJobLocation(parsed, assignFolds, locateDataField);
 }

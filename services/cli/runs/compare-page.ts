@@ -10,7 +10,7 @@ import { type Column, factList, note, type Section, sectionMarkup, tableMarkup }
 import { testTables } from '@thaw/pages/report/page/section/test-results.ts';
 import { sortScript } from '@thaw/pages/sort-script.ts';
 import { standalonePage } from '@thaw/pages/standalone-page.ts';
-import { lossSummary, metricText, metricTitle, namedMetricsIn } from '@thaw/results/metric-text.ts';
+import { leakLabel, lossSummary, metricText, metricTitle, namedMetricsIn } from '@thaw/results/metric-text.ts';
 import type { PooledTest } from '@thaw/results/tested-fold.ts';
 import { settingText, shortNames } from '@thaw/sweep/settings-text.ts';
 import { spreadText, type TestedMetric } from '@thaw/sweep/tested-metrics.ts';
@@ -169,7 +169,7 @@ function allSection({ runs, metric }: Comparison): Section {
 const testColumn: Column<ComparedRun> = {
   title: 'test',
   isNumber: true,
-  cell: ({ test }) => (test ? lossSummary(test) : '–'),
+  cell: ({ test }) => (test ? lossSummary(test) + leakLabel(test) : '–'),
   value: ({ test }) => test?.loss ?? Number.MAX_VALUE,
 };
 

@@ -2,7 +2,7 @@
 // it. `--json` has all metrics and settings.
 
 import { plural } from '@thaw/common/text/number-text.ts';
-import { lossSummary, mainMetric, namedMetricText } from '@thaw/results/metric-text.ts';
+import { leakLabel, lossSummary, mainMetric, namedMetricText } from '@thaw/results/metric-text.ts';
 import { settingsText, settingText, shortNames } from '@thaw/sweep/settings-text.ts';
 import { padToWidth, plainText, wrapText } from '@thaw/terminal/display-width.ts';
 import { elideEnd, elideStart, widest } from '@thaw/terminal/text-columns.ts';
@@ -42,7 +42,7 @@ export function runsLines(runs: readonly ListedRun[], { columns, shown }: RunsTe
 function testText({ test }: ListedRun): string {
   if (!test) return '-';
   const main = mainMetric(test);
-  return `test ${main ? namedMetricText(main) : lossSummary(test)}`;
+  return `test ${main ? namedMetricText(main) : lossSummary(test)}${leakLabel(test)}`;
 }
 
 function settingLines(run: ListedRun, width: number): string[] {

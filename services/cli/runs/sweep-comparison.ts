@@ -3,7 +3,7 @@
 import path from 'node:path';
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
 import { readSavedJob } from '@thaw/coordinator/output/saved-job.ts';
-import { metricTitle } from '@thaw/results/metric-text.ts';
+import { leakLabel, metricTitle } from '@thaw/results/metric-text.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
 import { testedMetrics } from '@thaw/sweep/tested-metrics.ts';
@@ -19,9 +19,12 @@ export async function sweepComparison(out: string, record: SweepRecord, page: st
   const metrics = testedMetrics(trials);
   const better = isLowerBetter(shape.metric) ? 'lower is better' : 'higher is better';
   const lead = `${plural(trials.length, 'trial')} in ${secondsText(seconds)}, ranked by ${metricTitle(shape.metric)} on the validation set (${better}).`;
+  const leakNote = trials.some(({ test }) => leakLabel(test))
+    ? ' The test metrics are from a leaky official split.'
+    : '';
   return {
     title: sweep.metadata.name,
-    lead: lead + (await releaseNote(out, record)),
+    lead: lead + leakNote + (await releaseNote(out, record)),
     metric: shape.metric,
     ...(metrics.length > 0 && { tested: { metrics, together } }),
     runs: await comparedTrials({ out, page, record }),

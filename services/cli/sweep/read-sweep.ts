@@ -60,6 +60,8 @@ export function prepareSweep(
       s3: world.s3,
       hub: world.hub,
       fetching: downloadReporter(world),
+    }).catch((thrown: unknown) => {
+      throw withoutPosition(thrown, given.fileName);
     });
     onPrepared(prepared);
     const { stages, replicas } = prepared.plan;
@@ -75,6 +77,13 @@ export function prepareSweep(
     };
   });
   return announceIfSlow(world, 'reading the model and the data of the trials', () => shape);
+}
+
+/** A trial's job is generated, so a line and column in it do not exist in the user's file. */
+function withoutPosition(thrown: unknown, fileName: string): unknown {
+  if (!(thrown instanceof ThawError) || !thrown.message.startsWith(`${fileName}:1:`)) return thrown;
+  const message = fileName + thrown.message.slice(fileName.length).replace(/^:1:\d+/, '');
+  return new ThawError(thrown.code, message, { data: thrown.data, cause: thrown });
 }
 
 /** Returns a digest per stage of all inputs that affect its result and are known before training. */

@@ -17,7 +17,7 @@ import {
 } from '@thaw/coordinator/output/output-folder.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { mapSources } from '@thaw/job/short-form.ts';
-import { metricsIn } from '@thaw/results/metric-text.ts';
+import { leakOf, metricsIn } from '@thaw/results/metric-text.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { definedTest } from '@thaw/results/undefined-metrics.ts';
 import { advance, afterRun, type SweepPlan, sweepPlan, wantedRuns, withTrial } from '@thaw/sweep/advance.ts';
@@ -230,7 +230,9 @@ class Sweep {
     if (ending.kind === 'failed') return afterRun(timed, { failure: `[${ending.code}] ${ending.message}` });
     return afterRun(
       timed,
-      ending.kind === 'succeeded' ? { ...progress, test: metricsIn(definedTest(ending.report.test)) } : progress,
+      ending.kind === 'succeeded'
+        ? { ...progress, test: { ...metricsIn(definedTest(ending.report.test)), ...leakOf(ending.report.test) } }
+        : progress,
     );
   }
 

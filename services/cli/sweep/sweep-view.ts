@@ -4,6 +4,8 @@
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import {
+  leakLabel,
+  leakOf,
   lossSummary,
   mainMetric,
   metricsIn,
@@ -150,7 +152,7 @@ function trialLine({ number, state, standings, settings, failure, seconds, test 
 const shownTrials = 5;
 
 /** Summarizes the test metrics of a sweep that tests every trial. */
-function testedText({ record }: Succeeded, { page, predict }: SweepCommands): string {
+function testedText({ record, report }: Succeeded, { page, predict }: SweepCommands): string {
   const { trials, seconds, together } = record;
   const tested = trials.filter(({ test }) => test !== undefined);
   const pooledMetrics = new Map(
@@ -159,7 +161,11 @@ function testedText({ record }: Succeeded, { page, predict }: SweepCommands): st
   const rows = testedMetrics(tested).map((testMetric) => {
     return [metricTitle(testMetric.name), spreadText(testMetric), pooledMetrics.get(testMetric.name) ?? ''];
   });
-  const header = ['test', 'mean ± std', ...(together ? [`pooled (${together.count} samples)`] : [])];
+  const header = [
+    `test${leakLabel(report.test)}`,
+    'mean ± std',
+    ...(together ? [`pooled (${together.count} samples)`] : []),
+  ];
   const table = [header, ...rows];
   const widths = header.map((_, column) => Math.max(...table.map((row) => (row[column] ?? '').length)));
   return [
@@ -190,7 +196,7 @@ function succeededText(ending: Succeeded, commands: SweepCommands): string {
     ? `${testMetric.title} ${metricText(testMetric.name, testMetric.value)}`
     : `loss ${metricText('loss', report.test.loss)}`;
   return [
-    `the best of ${plural(record.trials.length, 'trial')} in ${secondsText(record.seconds)}: trial ${trial.number}, test ${test}`,
+    `the best of ${plural(record.trials.length, 'trial')} in ${secondsText(record.seconds)}: trial ${trial.number}, test ${test}${leakLabel(report.test)}`,
     `  ${settingsText(trial.settings)}`,
     '',
     ...best.map((one) => trialLine(one, metric)),
@@ -219,7 +225,12 @@ function jsonView({ stdout, stderr }: Streams): SweepView {
       if (ending.kind === 'succeeded') {
         const { trial, report, record } = ending;
         const { weightsDigest, test } = report;
-        const winner = { number: trial.number, settings: trial.settings, weightsDigest, test: metricsIn(test) };
+        const winner = {
+          number: trial.number,
+          settings: trial.settings,
+          weightsDigest,
+          test: { ...metricsIn(test), ...leakOf(test) },
+        };
         const pooledMetrics = trial.test && { tested: testedMetrics(record.trials), together: record.together };
         emit({ kind: 'sweepEnded', outcome: 'succeeded', ...winner, ...pooledMetrics, predictCommand: predict });
       } else if (ending.kind === 'stopped') emit({ kind: 'sweepEnded', outcome: 'cancelled' });

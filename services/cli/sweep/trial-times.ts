@@ -4,6 +4,7 @@
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { maxJobSeconds } from '@thaw/coordinator/core/progress/remaining-time.ts';
 import { isCachedEarlier, prefixComputes, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
+import { hashSplitOf } from '@thaw/job/resolve.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { estimateForwardSeconds } from '@thaw/plan/time-estimates.ts';
 import { cachedSamples, viewsUsed } from '@thaw/plan/trainer-needs.ts';
@@ -27,7 +28,7 @@ function stageTimes(prepared: PreparedJob): StageTimes[] {
   const { job, graph, modelDigest, plan } = prepared;
   const { augment, views, split, source } = job.data;
   // Folds of one dataset differ only in their splits, so they share cached features.
-  const data = split.kind === 'hash' && split.fold ? source : plan.dataDigest;
+  const data = hashSplitOf(split).fold ? source : plan.dataDigest;
   const featureKey = { modelDigest, data, input: job.model.preprocessing, augment, views };
   const cuts = widestCuts(graph, job.stages);
   const regular = prepared.stages.filter(({ stage }) => !stage.isFallback);

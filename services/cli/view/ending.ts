@@ -6,6 +6,7 @@ import { bytesText, plural, secondsText } from '@thaw/common/text/number-text.ts
 import { uncertaintyText } from '@thaw/results/concerns.ts';
 import type { ExportCheck } from '@thaw/results/export-check.ts';
 import {
+  leakLabel,
   metricChangesText,
   metricDeltaText,
   metricText,
@@ -145,7 +146,7 @@ function succeededLines(
     [],
     labeledLine('output', out),
     labeledLine('report', resultFiles(out).page),
-    ...proseLines('test', test.count === 0 ? notTestedText : `${metrics}${viewsSuffix}`, width),
+    ...proseLines('test', test.count === 0 ? notTestedText : `${metrics}${viewsSuffix}${leakLabel(test)}`, width),
     ...(uncertainty ? proseLines('uncertainty', uncertainty, width) : []),
     ...(test.operatingPoint ? proseLines('predictions', operatingPointText(test.operatingPoint), width) : []),
     ...(report.concerns ?? []).flatMap(({ reason }) => proseLines('warning', plainText(reason), width, 'warning')),

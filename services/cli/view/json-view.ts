@@ -3,7 +3,7 @@
 // to stderr.
 
 import { newEvents } from '@thaw/results/job-event.ts';
-import { metricsIn } from '@thaw/results/metric-text.ts';
+import { leakOf, metricsIn } from '@thaw/results/metric-text.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import type { RunEnded, RunUnfinished } from '@thaw/results/run-ended.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
@@ -50,7 +50,7 @@ function endedLine(ending: RunEnding): Record<string, unknown> {
         report: resultFiles(out).report,
         weightsDigest,
         jobDigest,
-        test: test.count === 0 ? null : metricsIn(test),
+        test: test.count === 0 ? null : { ...metricsIn(test), ...leakOf(test) },
         badSamples: badSamples.counts,
         ...(ending.checked && { checks: ending.checked.checks }),
         predictCommand: ending.predictCommand,

@@ -4,7 +4,7 @@ import type { FineTuneSweepStatus, TrialStatus } from '@thaw/cluster/fine-tune-s
 import { durationText, plural, rateText, secondsText, shareText } from '@thaw/common/text/number-text.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
-import { lossSummary, metricsOfSplit } from '@thaw/results/metric-text.ts';
+import { leakLabel, lossSummary, metricsOfSplit } from '@thaw/results/metric-text.ts';
 import { notTestedText } from '@thaw/results/undefined-metrics.ts';
 import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
 import { type Line, line, span } from '@thaw/terminal/styled-line.ts';
@@ -70,7 +70,7 @@ export function statusLines(facts: StatusFacts, display: StatusDisplay): Line[] 
     ...(tested === undefined ? [] : [labeledLine('test', `${tested}, over all trials`)]),
     ...(test?.loss === undefined || tested !== undefined
       ? []
-      : [labeledLine('test', testText({ ...test, loss: test.loss }))]),
+      : [labeledLine('test', testText({ ...test, loss: test.loss }) + leakLabel(test))]),
     ...(running || weightsDigest === undefined ? [] : [labeledLine('weights', weightsDigest)]),
     ...(output === undefined ? [] : [labeledLine('output', output)]),
     ...page.map((text, i) => labeledLine(i === 0 ? 'live page' : '', text)),

@@ -12,6 +12,8 @@ export interface DataReading {
   readonly labels?: string;
   /** The source of the splits. */
   readonly splits?: string;
+  /** The number of test samples of an official split that are related to training samples; absent if none is. */
+  readonly leaked?: number;
   readonly unused: readonly UnusedInput[];
 }
 

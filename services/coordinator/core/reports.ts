@@ -8,6 +8,7 @@ import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { Trained__Output } from '@thaw/proto/gen/thaw/v1/Trained.ts';
+import { leakOf } from '@thaw/results/metric-text.ts';
 import { stopStepOf } from '@thaw/schedule/rounds.ts';
 import { type EvaluationSums, partsProblem, sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
 import type { ClassifierMetrics, EpochRecord, Metrics } from '@thaw/tasks/evaluation/measurements.ts';
@@ -403,6 +404,6 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
     },
     pending: { ...state.pending, testSums: sums },
   };
-  const logged = record(tested, now, { kind: 'tested', test: metrics, epoch });
+  const logged = record(tested, now, { kind: 'tested', test: metrics, epoch, ...leakOf(state.plan.reading) });
   return state.storesAfterTest ? storeState(logged, 'end of a stage') : exportResult(logged);
 }

@@ -17,6 +17,7 @@ import { withoutPackedAttention } from '@thaw/graph/packed-attention.ts';
 import { stageGraph } from '@thaw/graph/stages/stage-parts.ts';
 import { foldStandardization, withoutStandardization } from '@thaw/graph/standardization.ts';
 import { chosenModel, seededWeights } from '@thaw/job/chosen-model.ts';
+import { hashSplitOf } from '@thaw/job/resolve.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';
 import { writeForPeft } from '@thaw/models/peft/peft-files.ts';
 import { possibleFormats, withReadable } from '@thaw/models/require-formats.ts';
@@ -169,7 +170,7 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
     }),
     'writing the model card',
   );
-  if (job.data.split.kind === 'hash' && job.data.split.fold)
+  if (hashSplitOf(job.data.split).fold)
     await writeJsonAtomic(files.testedFold, testedFold(state, manifest.classes), "writing the fold's test results");
   const timed = withActivities(report, state, (clock.wall() - startedAt) / 1000);
   const page = await makeReportPage({

@@ -166,7 +166,6 @@ function storedDataset(
       ...facts,
       ...samples,
       format: data.format,
-      dividedBy: 'fractions',
       warnings,
       listingWarnings: warnings,
       ...('hasPairs' in model.preprocessing && { arePairs: true }),

@@ -1,13 +1,14 @@
 // Reports the samples whose objects are archived. They stay in the manifest, so that restoring them changes no split.
 
 import { allowedText, type BadSampleLimit, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
-import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
+import { splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { pMapIterable } from 'p-map';
 import { spread } from '../formats/shared/typical.ts';
 import type { SampleList } from '../sample-list.ts';
+import type { Assignment } from '../splits/related-samples.ts';
 import type { BucketFolder } from '../storage/bucket-folder.ts';
 import { isRefusal } from './object-faults.ts';
 
@@ -56,7 +57,7 @@ export async function archivedSamples(bucket: BucketFolder, { files, ids }: Samp
 /** Returns the warning. `sets` has each listed sample's split. Throws DataInvalid if a split exceeds the limit. */
 export function archiveWarnings(
   archived: readonly ArchivedSample[],
-  sets: readonly SplitName[],
+  sets: Assignment,
   limit: BadSampleLimit,
 ): string[] {
   if (archived.length === 0) return [];

@@ -1,3 +1,4 @@
+import type { Assignment } from './related-samples.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
@@ -22,7 +23,7 @@ function samples(count: number, more: (i: number) => Partial<ListedSample>): Sam
 }
 
 function tornOf({ sets }: AssignedSplits, groupOf: (i: number) => string): number {
-  const found = new Map<string, Set<SplitName>>();
+  const found = new Map<string, Set<SplitName | null>>();
   for (const [i, set] of sets.entries()) found.set(groupOf(i), (found.get(groupOf(i)) ?? new Set()).add(set));
   return [...found.values()].filter((all) => all.size > 1).length;
 }
@@ -46,7 +47,7 @@ test('clips whose UCF101-style names show the same source video stay in one spli
   assert.equal(tornOf(divided, film), 0);
   assert.match(divided.notes.join(), /keeping 16 groups of clips .*"v_Run_g10_c00\.avi"/);
   const byItself = assignSplits(list, { split: { ...split, group: 'path' }, of: clipModality });
-  assert.deepEqual([byItself.warnings, tornOf(byItself, film) > 0], [[], true]);
+  assert.ok(tornOf(byItself, film) > 0);
 });
 
 test('clips cut from the same video file stay in one split, even if they are in different groups', () => {
@@ -60,42 +61,39 @@ test('clips cut from the same video file stay in one split, even if they are in 
   assert.equal(tornOf(assignSplits(list, { split, of: clipModality }), film), 0);
 });
 
-test('a warning is given if samples with the same value in the group column end up in several splits', () => {
-  const few = samples(64, (i) => ({ likelyGroup: i < 32 ? 'one' : 'two' }));
+test('too few groups leave a split empty instead of being divided', () => {
+  const half = (i: number): string => (i < 32 ? 'one' : 'two');
+  const few = samples(64, (i) => ({ likelyGroup: half(i) }));
   few.groupColumn = 'group';
   const divided = assignSplits(few, { split, of: anySample });
-  assert.equal(new Set(divided.sets).size, 3);
-  const torn = /^2 of 2 groups .*"group" .*several splits \("one"\)/;
-  assert.match(divided.warnings.join(), torn);
-  const sets = ['train', 'validation', 'test'] as const;
-  const listed = samples(64, (i) => ({ likelyGroup: i < 32 ? 'one' : 'two', set: sets[i % 3] as SplitName }));
-  listed.groupColumn = 'group';
-  assert.match(assignSplits(listed, { split, of: anySample }).warnings.join(), torn);
+  assert.equal(tornOf(divided, half), 0);
+  assertMessages(divided.obstacles ?? [], [/2 groups .*"group".*data\.split\.group: path/]);
 });
 
-test('an auto-detected group column is ignored if grouping would leave a class out of training', () => {
-  const list = samples(64, (i) => ({ likelyGroup: film(i), label: i % 4 === 0 ? `${i}` : '-1' }));
-  list.groupColumn = 'film';
-  const wholeBy = (labels: 'classes' | 'numbers') => assignSplits(list, { split, of: anySample, labels }).groupColumn;
-  assert.deepEqual([wholeBy('classes'), wholeBy('numbers')], [undefined, 'film']);
+test('the only group with a class is in the training set', () => {
+  for (let rare = 0; rare < 64; rare += 4) {
+    const list = samples(64, (i) => ({ likelyGroup: film(i), ...(i === rare && { label: 'rare' }) }));
+    list.groupColumn = 'film';
+    const divided = assignSplits(list, { split, of: anySample });
+    assert.deepEqual([divided.sets[rare], tornOf(divided, film), new Set(divided.sets).size], ['train', 0, 3]);
+  }
 });
 
-test('samples that belong to no group cause no warning about leakage between splits', () => {
+test('samples that belong to no group are not related to each other', () => {
   const sets = ['train', 'validation', 'test'] as const;
-  const warnings = (more: (i: number) => Partial<ListedSample>) => {
+  const notes = (more: (i: number) => Partial<ListedSample>) => {
     const list = samples(30, (i) => ({ ...((i === 0 || i === 3) && { likelyGroup: 'pair' }), ...more(i) }));
     list.groupColumn = 'group';
-    const { notes, warnings } = assignSplits(list, { split, of: anySample });
-    return [...notes, ...warnings];
+    return assignSplits(list, { split, of: anySample }).notes;
   };
-  assert.match(warnings(() => ({})).join(), /keeping 1 group .*"group"/);
+  assert.match(notes(() => ({})).join(), /keeping 1 group .*"group"/);
   assert.deepEqual(
-    warnings((i) => ({ set: sets[i % 3] as SplitName })),
+    notes((i) => ({ set: sets[i % 3] as SplitName })),
     [],
   );
 });
 
-const countsOf = (sets: readonly SplitName[]): number[] =>
+const countsOf = (sets: Assignment): number[] =>
   ['train', 'validation', 'test'].map((set) => sets.filter((one) => one === set).length);
 
 for (const [other, counts, warning] of [
@@ -122,11 +120,11 @@ test('related samples stay together when part of the validation set becomes the 
 });
 
 test('a dataset with only a training set is divided into train, validation and test by the split fractions', () => {
-  const { sets, warnings } = assignSplits(
+  const { sets } = assignSplits(
     samples(20, () => ({ set: 'train' })),
     { split, of: anySample },
   );
-  assert.deepEqual([countsOf(sets), warnings], [[12, 4, 4], []]);
+  assert.deepEqual(countsOf(sets), [12, 4, 4]);
 });
 
 test('with hash-based splitting, new samples do not move old ones between validation and test', () => {
@@ -151,49 +149,14 @@ test('a validation set created for action detection includes the rare classes', 
   for (const first of [0, 1, 2]) assert.deepEqual([sets[first], sets[first + 3]].sort(), ['train', 'validation']);
 });
 
-test('questions about the same passage end up in one split, to prevent leakage', () => {
-  const divided = (...questions: readonly (readonly [text: string, set: SplitName])[]) => {
-    const list = samples(questions.length, (i) => ({
-      group: questions[i]?.[0] as string,
-      set: questions[i]?.[1] as SplitName,
-    }));
-    const { sets, warnings } = assignSplits(list, { split, of: anySample, labels: 'answers' });
-    return [sets.join(' '), ...warnings];
-  };
-  const apart = [
-    ['a', 'train'],
-    ['b', 'validation'],
-    ['c', 'test'],
-  ] as const;
-  assert.deepEqual(divided(...apart), ['train validation test']);
-  assertMessages(divided(['a', 'test'], ...apart), [/^train train validation test$/, /^moved 1 question /]);
-  assertMessages(divided(...apart, ['a', 'validation'], ['b', 'test']), [
-    /^train validation test train validation$/,
-    /^moved 2 questions /,
-  ]);
-});
-
 const inFold = (number: number, of: number) => ({ ...split, fold: { number, of } });
 
-test('cross-validation rejects a dataset that already has split folders or a split column', () => {
-  const list = samples(8, (i) => ({ set: i < 6 ? 'train' : 'test' }));
-  const divide = () => assignSplits(list, { split: inFold(1, 2), of: anySample });
-  assert.throws(divide, {
-    code: 'DataInvalid',
-    message: /^spec\.data\.split\.fold: found split folders.*data\.source$/,
-  });
-  list.lists.push({ file: 'list.csv', lines: [] });
-  assert.throws(divide, /split column.*; .*without/);
-});
-
-test('cross-validation keeps related samples in one fold, unless there are more folds than groups', () => {
+test('cross-validation keeps related samples in one fold, and refuses more folds than groups', () => {
   const list = samples(32, (i) => ({ likelyGroup: film(i) }));
   list.groupColumn = 'film';
   const whole = assignSplits(list, { split: inFold(2, 4), of: anySample });
   assert.deepEqual([tornOf(whole, film), countsOf(whole.sets)[2], whole.groupColumn], [0, 8, 'film']);
-  const torn = assignSplits(list, { split: inFold(2, 16), of: anySample });
-  assert.deepEqual([countsOf(torn.sets)[2], torn.groupColumn], [2, undefined]);
-  assert.match(torn.warnings.join(), /of 8 groups .*"film" .*several splits/);
+  assert.throws(() => assignSplits(list, { split: inFold(2, 16), of: anySample }), /8 groups for 16 folds/);
 });
 
 test('images with a rare object class are spread over the cross-validation folds', () => {
@@ -243,27 +206,35 @@ test('a validation or test set that is created automatically is stratified by cl
   assert.equal(tested.sort().join(''), '00112233445566778899');
 });
 
-for (const [pattern, isReported] of [
-  ['LABEL/signer_N/I.mp4', true],
-  ['PN/LABEL/I.mp4', true],
-  ['LABEL/UserN_takeI.mp4', true],
-  ['LABEL/anna-N/I.mp4', true],
-  ['LABEL/LABEL-N/I.mp4', false],
-  ['LABEL/tractorN_I.mp4', false],
+for (const [pattern, isGrouped] of [
+  ['LABEL/signer_#/@.mp4', true],
+  ['P#/LABEL/@.mp4', true],
+  ['LABEL/F0#-@/', true],
+  ['LABEL/User#_take@.mp4', true],
+  ['user7/LABEL/session@/patient#.mp4', true],
+  ['LABEL/anna-#/@.mp4', true],
+  ['LABEL/LABEL-#/@.mp4', false],
+  ['LABEL/tractor#_@.mp4', false],
 ] as const) {
-  test(`paths such as ${pattern} cause ${isReported ? 'a' : 'no'} warning about people in several splits`, () => {
+  test(`paths such as ${pattern} ${isGrouped ? 'keep each person in one split' : 'name no person'}`, () => {
+    const person = (i: number): string => `${i % 4}`;
     const id = (i: number) =>
       pattern
-        .replace('N', `${i % 4}`)
-        .replace('I', `${i}`)
+        .replace('#', person(i))
+        .replace('@', `${i}`)
         .replaceAll('LABEL', i % 8 < 4 ? 'run' : 'jump');
-    const { warnings } = assignSplits(
-      samples(64, (i) => ({ id: id(i) })),
+    const divided = assignSplits(
+      samples(64, (i) => ({ id: id(i), file: `/data/${id(i)}` })),
       { split, of: anySample },
     );
-    assertMessages(warnings, isReported ? [/several splits.*group$/] : []);
+    assert.deepEqual([tornOf(divided, person) === 0, new Set(divided.sets).size], [isGrouped, 3]);
   });
 }
+
+test('people are no groups if they are the classes', () => {
+  const list = samples(60, (i) => ({ label: `name ${i % 4}`, file: `/data/subject${i % 4}_${i}.png` }));
+  assert.deepEqual(countsOf(assignSplits(list, { split, of: anySample }).sets), [36, 12, 12]);
+});
 
 const bounded = { split: { ...split, train: 0.8, validation: 0.1, test: 0.1 }, of: anySample, heldOutMax: 45 };
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { SampleList } from '../sample-list.ts';
 import { assertMessages } from '../testing/assert-messages.ts';
-import { emptySplit, requireClasses, requireSamples, requireTrainSamples } from './class-checks.ts';
+import { requireClasses, requireSamples, requireTrainSamples } from './class-checks.ts';
 
 const listed = (...samples: readonly (readonly [id: string, label: string, group?: string])[]): SampleList =>
   new SampleList(
@@ -28,8 +28,6 @@ test('a dataset with a single class is rejected, with a hint if the class folder
 });
 
 test('the error for an empty split states the split fraction and the number of samples', () => {
-  assert.equal(emptySplit(['test', 'train', 'validation']), undefined);
-  assert.equal(emptySplit(['train', 'test']), 'validation');
   const samples = listed(['1', 'a', 'g'], ['2', 'a', 'g'], ['3', 'b', 'h']);
   const sets: SplitName[] = ['train', 'train', 'validation'];
   const byHash = { kind: 'hash', train: 0.8, validation: 0.15, test: 0.05 } as const;

@@ -7,9 +7,12 @@ import { classesIn } from '@thaw/common/labels/annotations.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { hashSplitOf } from '@thaw/job/resolve.ts';
 import type { ResolvedSplit } from '@thaw/job/resolved-job.ts';
 import type { ListedSample, SampleList } from '../sample-list.ts';
+import type { AssignedSplits } from './assign-splits.ts';
 import { perSplit } from './per-split.ts';
+import type { Assignment } from './related-samples.ts';
 
 const classesListedMax = 5;
 
@@ -29,33 +32,33 @@ export function requireClasses(classes: readonly string[], samples: SampleList, 
   throw new ThawError('DataInvalid', `spec.data.source: ${found}; expected two or more${hint}`);
 }
 
-export interface SplitAssignment {
-  /** The split of each sample. */
-  readonly sets: readonly SplitName[];
+export interface SplitAssignment extends Pick<AssignedSplits, 'sets' | 'dividedBy' | 'obstacles'> {
   readonly split: ResolvedSplit;
-  readonly dividedBy: 'fractions' | 'column' | 'folders';
-}
-
-export function emptySplit(sets: readonly SplitName[]): SplitName | undefined {
-  return splitNames.find((set) => !sets.includes(set));
 }
 
 /** Requires samples in every split. Throws DataInvalid. */
-export function requireSamples(samples: SampleList, { sets, split, dividedBy }: SplitAssignment): void {
-  const empty = emptySplit(sets);
+export function requireSamples(
+  samples: SampleList,
+  { sets, split: given, dividedBy, obstacles = [] }: SplitAssignment,
+): void {
+  const empty = splitNames.find((set) => !sets.includes(set));
   if (empty === undefined) return;
   if (dividedBy === 'column') {
     const found = `the dataset's own splits have no ${empty} sample`;
-    const expected = `expected samples in every split, or data.ignore: [split] for a split column, to split all ${samples.length} samples by hash`;
+    const expected = `expected samples in every split, or fractions in data.split, to split all ${samples.length} samples by hash`;
     throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
   }
+  const split = dividedBy === 'fractions' ? hashSplitOf(given) : given;
   const requested = split.kind === 'hash' ? `${split[empty]} of ${sampleCountText(samples)}` : split[empty];
   const found = `the ${empty} set is empty (${requested})`;
   const isStable = split.kind === 'hash' && split.isStable;
   const remedy = isStable
     ? '; a repeating job splits by hash alone, so add samples or use a table with a split column'
     : '';
-  throw new ThawError('DataInvalid', `spec.data.split.${empty}: ${found}; every split needs samples${remedy}`);
+  throw new ThawError(
+    'DataInvalid',
+    `spec.data.split.${empty}: ${[found, 'every split needs samples', ...obstacles].join('; ')}${remedy}`,
+  );
 }
 
 /** Describes the number of samples and of groups, which matters because groups are never split. */
@@ -67,7 +70,7 @@ function sampleCountText(samples: SampleList): string {
 }
 
 /** Returns the classes that are missing from each split. */
-export function missingClasses(samples: SampleList, sets: readonly SplitName[]): Record<SplitName, string[]> {
+function missingClasses(samples: SampleList, sets: Assignment): Record<SplitName, string[]> {
   const found = classesPerSplit(samples, sets, ({ label }) => [label]);
   return perSplit((set) => samples.labels.filter((name) => !found[set].has(name)).sort(compareNames));
 }
@@ -76,7 +79,7 @@ export function missingClasses(samples: SampleList, sets: readonly SplitName[]):
  * Requires training samples of every class, and returns warnings about classes that are missing from another split.
  * Throws DataInvalid.
  */
-export function requireTrainSamples(samples: SampleList, sets: readonly SplitName[]): string[] {
+export function requireTrainSamples(samples: SampleList, sets: Assignment): string[] {
   const { train, validation, test } = missingClasses(samples, sets);
   if (train.length > 0) {
     const expected = 'expected every class in the training set';
@@ -93,12 +96,12 @@ export function requireTrainSamples(samples: SampleList, sets: readonly SplitNam
 /** Returns the classes that occur in each split. By default they are those of the samples' annotations. */
 export function classesPerSplit(
   samples: SampleList,
-  sets: readonly SplitName[],
+  sets: Assignment,
   classesOf = (sample: ListedSample) => annotatedNames(sample, samples.annotationClasses),
 ): Record<SplitName, ReadonlySet<string>> {
   const found = perSplit(() => new Set<string>());
   for (const [index, set] of sets.entries())
-    for (const name of classesOf(samples.at(index) as ListedSample)) found[set].add(name);
+    if (set) for (const name of classesOf(samples.at(index) as ListedSample)) found[set].add(name);
   return found;
 }
 

@@ -1,12 +1,13 @@
 // Collects the labels of a multi-label dataset, and warns about labels that are missing from a split.
 
-import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
+import { splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import { classNameWarnings } from '../formats/folders/class-names.ts';
 import type { SampleList } from '../sample-list.ts';
 import { classesPerSplit } from './class-checks.ts';
+import type { Assignment } from './related-samples.ts';
 
 const labelsShownMax = 5;
 
@@ -18,7 +19,7 @@ interface CollectedTags {
 }
 
 /** `sets` has each sample's split; `location` names the table in messages. Throws DataInvalid without labels. */
-export function collectTags(listed: SampleList, sets: readonly SplitName[], location: string): CollectedTags {
+export function collectTags(listed: SampleList, sets: Assignment, location: string): CollectedTags {
   const found = classesPerSplit(listed, sets);
   const classes = [...new Set(splitNames.flatMap((set) => [...found[set]]))].sort(compareNames);
   if (classes.length === 0) {

@@ -1,14 +1,13 @@
-// Finds exact duplicates across splits (data leakage) or across classes (conflicting labels). The digests already
-// exist, so all samples are compared, however many there are.
+// Finds exact duplicates, and their conflicting labels. The digests already exist, so all samples are compared,
+// however many there are.
 
 import type { DigestColumn } from '@thaw/common/data/columns.ts';
 import { digestOrder } from '@thaw/common/data/hash-order.ts';
-import { type SplitName, splitNames, type TimeRange } from '@thaw/common/data/manifest.ts';
+import type { TimeRange } from '@thaw/common/data/manifest.ts';
 
 export interface HashedSample {
   readonly id: string;
   readonly label: string;
-  readonly set: SplitName;
   readonly sha256: string;
   /** The sample's time range, if it is not the whole file. */
   readonly timeRange?: TimeRange | undefined;
@@ -30,16 +29,11 @@ export function duplicateIndices({ bytes, length }: DigestColumn): Uint32Array {
     .sort();
 }
 
-/** Returns the warnings. `noun` replaces "file" for samples that have no file of their own. */
-export function duplicateWarnings(samples: readonly HashedSample[], noun = 'file'): string[] {
-  return [leakageWarning(samples, noun), labelsWarning(samples, noun)].filter((warning) => warning !== null);
-}
-
 /**
- * Returns a warning about duplicates with conflicting labels, or null. Time ranges of one file may have different
- * labels.
+ * Warns about duplicates with conflicting labels. Time ranges of one file may have different labels. `noun` replaces
+ * "file" for samples that have no file of their own.
  */
-function labelsWarning(all: readonly HashedSample[], noun: string): string | null {
+export function duplicateWarnings(all: readonly HashedSample[], noun = 'file'): string[] {
   const samples = all.filter(({ timeRange }) => timeRange === undefined);
   const firsts = new Map<string, HashedSample>();
   const conflicts = new Map<string, readonly [HashedSample, HashedSample]>();
@@ -52,29 +46,9 @@ function labelsWarning(all: readonly HashedSample[], noun: string): string | nul
   const named = [...conflicts.values()].map(
     ([one, other]) => `${one.id} (${one.label}) = ${other.id} (${other.label})`,
   );
-  return pairsWarning(named, noun, 'duplicated in more than one class, so one of the labels is wrong');
-}
-
-/**
- * Returns a warning about duplicates across splits, or null. They may be intended, as in a baseline or an overfitting
- * test.
- */
-export function leakageWarning(samples: readonly HashedSample[], noun = 'file'): string | null {
-  const firsts = new Map<string, HashedSample>();
-  const inOrder = splitNames.flatMap((name) => samples.filter(({ set }) => set === name));
-  const copies: (readonly [HashedSample, HashedSample])[] = [];
-  for (const sample of inOrder) {
-    const first = firsts.get(sample.sha256);
-    if (first === undefined) firsts.set(sample.sha256, sample);
-    else if (first.set !== sample.set) copies.push([sample, first]);
-  }
-  const named = copies.map(([one, other]) => `${one.set} ${one.id} = ${other.set} ${other.id}`);
-  return pairsWarning(named, noun, 'duplicated across splits, which inflates evaluation metrics');
-}
-
-function pairsWarning(pairs: readonly string[], noun: string, problem: string): string | null {
-  if (pairs.length === 0) return null;
-  const more = pairs.length > copiesNamedMax ? `, and ${pairs.length - copiesNamedMax} more` : '';
-  const what = pairs.length === 1 ? `1 ${noun} is` : `${pairs.length} ${noun}s are`;
-  return `${what} ${problem}: ${pairs.slice(0, copiesNamedMax).join(', ')}${more}`;
+  if (named.length === 0) return [];
+  const more = named.length > copiesNamedMax ? `, and ${named.length - copiesNamedMax} more` : '';
+  const what = named.length === 1 ? `1 ${noun} is` : `${named.length} ${noun}s are`;
+  const problem = 'duplicated in more than one class, so one of the labels is wrong';
+  return [`${what} ${problem}: ${named.slice(0, copiesNamedMax).join(', ')}${more}`];
 }

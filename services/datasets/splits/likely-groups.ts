@@ -1,9 +1,10 @@
-// Infers groups if the job specifies none: from a group column, from the source video of clips, or from the format's
-// reader. Samples of a group are correlated, so training on some and testing on others inflates metrics.
+// Infers groups if the job specifies none: from a group column, from a person in the path, from the source video of clips,
+// or from the format's reader. Samples of a group are correlated, so training on some and testing on others inflates metrics.
 
 import type { Column } from '@thaw/common/data/columns.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { ListedSample, SampleList } from '../sample-list.ts';
+import { namedSources } from './source-names.ts';
 import { leadersOf } from './split-duplicates.ts';
 import { mapColumn } from './units.ts';
 
@@ -20,7 +21,28 @@ export interface LikelyGroups {
 }
 
 /** Returns the inferred groups; null if there is no evidence, or if no two samples belong together. */
-export function likelyGroups(samples: SampleList, { sourceOf }: Pick<SampleFiles, 'sourceOf'>): LikelyGroups | null {
+export function likelyGroups(samples: SampleList, files: GroupedFiles): LikelyGroups | null {
+  const listed = listedGroups(samples);
+  if (listed && samples.groupColumn !== undefined) return listed;
+  const finer = listed ?? videoGroups(samples, files);
+  const sourceOf = hasFileNames(samples, files) ? namedSources(samples) : null;
+  if (!sourceOf) return finer;
+  let example: string | undefined;
+  for (let index = 0; example === undefined; index++) example = sourceOf(samples.at(index) as ListedSample);
+  return {
+    what: `of people or recordings (based on names such as "${example}")`,
+    of: (sample) => sourceOf(sample) ?? finer?.of(sample) ?? sample.group,
+  };
+}
+
+type GroupedFiles = Pick<SampleFiles, 'sourceOf' | 'canBeInline'>;
+
+/** False for texts that a table contains. */
+export function hasFileNames({ offsets }: SampleList, { canBeInline }: GroupedFiles): boolean {
+  return !canBeInline || offsets.length === 0;
+}
+
+function listedGroups(samples: SampleList): LikelyGroups | null {
   if (samples.likelyGroupSource !== undefined)
     return { what: samples.likelyGroupSource, of: ({ likelyGroup }) => likelyGroup };
   if (samples.groupColumn !== undefined) {
@@ -28,7 +50,12 @@ export function likelyGroups(samples: SampleList, { sourceOf }: Pick<SampleFiles
     const groups = { what: `from the column "${column}"`, column, of: joinedByFile(samples) };
     if (hasMultiFileGroup(samples, groups)) return groups;
   }
+  return null;
+}
+
+function videoGroups(samples: SampleList, { sourceOf }: GroupedFiles): LikelyGroups | null {
   if (!sourceOf) return null;
+  const nameOf = (sample: ListedSample): string => samples.nameOf(sample);
   let example = '';
   const of = (sample: ListedSample): string | undefined => sourceOf(nameOf(sample)) ?? sample.group;
   for (const sample of samples)
@@ -51,11 +78,6 @@ function joinedByFile(samples: SampleList): LikelyGroups['of'] {
     const name = groupByFile.get(file);
     return name === undefined ? group : (leaders.get(name) ?? name);
   };
-}
-
-/** Returns the name of a sample's file or tar member. */
-function nameOf({ id, file, offset }: ListedSample): string {
-  return offset === undefined ? file : id;
 }
 
 /** Whether any group spans two files. `fileOf` returns a sample's file. */

@@ -3,7 +3,6 @@
 
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { hashOrder } from '@thaw/common/data/hash-order.ts';
-import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { searchFoldCount } from '@thaw/common/data/search-samples.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -11,6 +10,7 @@ import type { SampleList } from '../sample-list.ts';
 import { assignSplits, inferredGroups, type SplitOptions } from './assign-splits.ts';
 import { foldOfEach } from './folds.ts';
 import { regrouped } from './likely-groups.ts';
+import type { Assignment } from './related-samples.ts';
 import { groupedForFolds } from './split-duplicates.ts';
 import { mapColumn, type SplitSample, unitName } from './units.ts';
 
@@ -46,7 +46,7 @@ export function selectionFolds(
   const likely = inferredGroups(listed, spec);
   const hasClasses = labelRules(spec.labels).stratified === 'class';
   const candidates = Array.from(likely ? regrouped(listed, likely) : listed)
-    .filter((_, index) => sets[index] !== 'test')
+    .filter((_, index) => isSelectable(sets[index]))
     .map((sample): SplitSample => (hasClasses ? sample : { ...sample, label: '' }));
   const byClass = [...groupBy(candidates, ({ label }) => label)].sort(([, a], [, b]) => b.length - a.length);
   const classes = new Set(byClass.slice(0, classesMax).map(([label]) => label));
@@ -70,16 +70,20 @@ export function selectionFolds(
  * Returns each sample's 0-based fold for a head search, if groups contain several classes. Folds that divide such a group
  * test a scene with another label than they trained on, which scores the features that show the scene below chance.
  */
-export function groupFolds(listed: SampleList, sets: readonly SplitName[], spec: SplitOptions): Uint8Array | undefined {
+export function groupFolds(listed: SampleList, sets: Assignment, spec: SplitOptions): Uint8Array | undefined {
   const likely = inferredGroups(listed, spec);
   const samples = likely ? regrouped(listed, likely) : listed;
-  const indices = [...sets.keys()].filter((index) => sets[index] !== 'test');
+  const indices = [...sets.keys()].filter((index) => isSelectable(sets[index]));
   const searched = mapColumn(indices, (index) => samples.at(index) as SplitSample);
   const assigned = hasMixedGroup(searched) && foldOfEach(searched, searchFoldCount);
   if (!Array.isArray(assigned)) return undefined;
   const folds = new Uint8Array(sets.length);
   for (const [i, index] of indices.entries()) folds[index] = (assigned[i] as number) - 1;
   return folds;
+}
+
+function isSelectable(set: Assignment[number] | undefined): boolean {
+  return set === 'train' || set === 'validation';
 }
 
 function hasMixedGroup(samples: Iterable<SplitSample>): boolean {

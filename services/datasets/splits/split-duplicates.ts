@@ -1,5 +1,5 @@
-// Keeps exact duplicates in one split, by merging their units. If that leaves no usable split, the samples are split
-// as if they differed, and duplicates.ts reports the leakage.
+// Keeps copies and other related samples in one split, by merging their units. If that leaves no usable split, the
+// samples are split as if they differed, and related-samples.ts leaves out the held-out ones that leak.
 
 import type { Column } from '@thaw/common/data/columns.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
@@ -99,4 +99,21 @@ function trainedClasses(samples: Column<SplitSample>, sets: readonly SplitName[]
     if (sets[index++] === 'train') for (const name of shows) classes.add(name);
   }
   return classes.size;
+}
+
+/** Adds groups of sample IDs. Groups that share a sample are merged. */
+export function withGroups(
+  duplicates: Duplicates | undefined,
+  groups: readonly (readonly string[])[],
+): Duplicates | undefined {
+  if (groups.length === 0) return duplicates;
+  const links = [
+    ...(duplicates ?? []),
+    ...groups.flatMap((ids, group) => ids.map((id) => [id, `group ${group}`] as const)),
+  ];
+  return leadersOf(
+    links,
+    ([, key]) => key,
+    ([id]) => id,
+  );
 }

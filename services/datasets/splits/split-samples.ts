@@ -33,7 +33,7 @@ export function splitSamples(samples: Column<SplitSample>, fractions: Fractions)
   const units = unitsOf(samples);
   let sets = splitByClass(units, fractions);
   if (isRoundedAway(sets, units, fractions)) sets = splitAcrossClasses(units, fractions, sets);
-  if (units.showSeveral) coverTrainingClasses(sets, units);
+  if (units.hasGroups && fractions.train > 0) coverTrainingClasses(sets, units);
   if (hasRoom(units, fractions)) coverClasses(sets, units, targetSizes(units, fractions));
   if (fractions.heldOutMax)
     for (const set of ['validation', 'test'] as const) trimSplit(sets, units, set, fractions.heldOutMax);

@@ -7,7 +7,7 @@ test('a group of samples with mixed classes is stratified by its most frequent c
     const [label = '', group] = line.split(' ');
     return { id: `${i}`, label, ...(group && { group }) };
   });
-  const { labels, sizes, ofSamples, countsOf, hasGroups, showSeveral } = unitsOf(samples);
+  const { labels, sizes, ofSamples, countsOf, hasGroups } = unitsOf(samples);
   assert.deepEqual(
     [labels, sizes, [...ofSamples]],
     [
@@ -20,7 +20,7 @@ test('a group of samples with mixed classes is stratified by its most frequent c
     [0, 1].map((unit) => Object.fromEntries(countsOf(unit))),
     [{ a: 1, b: 2 }, { c: 1 }],
   );
-  assert.deepEqual([hasGroups, showSeveral], [true, false]);
+  assert.equal(hasGroups, true);
 });
 
 test('stratification counts how often each label occurs in a group of multi-label samples', () => {
@@ -28,6 +28,6 @@ test('stratification counts how often each label occurs in a group of multi-labe
     ['run', 'jump'],
     ['run', 'fall'],
   ].map((shows, i) => ({ id: `${i}`, label: '', group: 'x', shows }));
-  const { countsOf, showSeveral } = unitsOf(samples);
-  assert.deepEqual([Object.fromEntries(countsOf(0)), showSeveral], [{ run: 2, jump: 1, fall: 1 }, true]);
+  const { countsOf } = unitsOf(samples);
+  assert.deepEqual(Object.fromEntries(countsOf(0)), { run: 2, jump: 1, fall: 1 });
 });

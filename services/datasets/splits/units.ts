@@ -26,8 +26,6 @@ export interface Units {
   readonly ofSamples: Uint32Array;
   /** Whether some units have several samples or classes, so that splits cannot be exact. */
   readonly hasGroups: boolean;
-  /** Whether samples can have several classes. */
-  readonly showSeveral: boolean;
 }
 
 type Counts = Map<string, number>;
@@ -75,7 +73,6 @@ export function unitsOf(samples: Column<SplitSample>): Units {
     countsOf,
     ofSamples: unitBySample,
     hasGroups: classes.size > 0,
-    showSeveral,
   };
 }
 

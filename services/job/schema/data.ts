@@ -28,8 +28,8 @@ export const splitSchema = z
       .optional()
       .describe(
         'Column with a group ID, such as a patient. Each group stays in one split, which prevents data leakage. ' +
-          'Default: a column named group, a column whose values each cover several files, or the source video in a ' +
-          "clip's file name. Set to `path` to disable grouping.",
+          'Default: a column named group, a column whose values each cover several files, or the person or source ' +
+          "video in a file's path. Set to `path` to disable grouping.",
       ),
     fold: z
       .string()
@@ -39,6 +39,13 @@ export const splitSchema = z
         'K-fold cross-validation. `2/5` tests on the second of five folds and splits the rest in the ratio of ' +
           '`train` to `validation`. `thaw run JOB --folds 5` runs all five.',
       ),
+    official: z
+      .boolean()
+      .optional()
+      .describe(
+        "Keeps the dataset's own splits even if test samples are related to training samples, for comparison with " +
+          'published results. Such a score is labeled as leaky. Default: false.',
+      ),
     folders: z
       .strictObject({
         train: splitSource('training'),
@@ -46,13 +53,12 @@ export const splitSchema = z
         test: splitSource('test'),
       })
       .optional()
-      .describe(
-        'A separate source for each split, instead of fractions. In a bucket, these are s3: folders in `source`.',
-      ),
+      .describe('A separate source for each split. In a bucket, these are s3: folders in `source`.'),
   })
   .describe(
     'Train/validation/test split: either deterministic by the hash of the sample ID and stratified by class ' +
-      '(default 0.8, 0.1, 0.1, but at most 10,000 videos each for validation and test), or from explicit folders.',
+      '(default 0.8, 0.1, 0.1, but at most 10,000 videos each for validation and test), or from explicit folders. ' +
+      "Fractions or a fold replace the dataset's own splits.",
   );
 
 /** The number of shards, unless the job file or a large dataset calls for another. */

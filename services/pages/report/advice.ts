@@ -40,7 +40,8 @@ export function adviceFor(job: ResolvedJob, metrics: RunMetrics, hasPreset = fal
   const finished = { job, hasPreset, stage, last, best, classes: metrics.classes ?? [] };
   const ruin = ruinAdvice(job, stages, hasPreset);
   if (ruin) return ruin;
-  if (metrics.concerns?.some(({ kind }) => kind !== 'withinNoise')) return failureAdvice(finished, metrics);
+  if (metrics.concerns?.some(({ kind }) => kind === 'noBetterThanBaseline' || kind === 'lossWorseThanChance'))
+    return failureAdvice(finished, metrics);
   return (
     (isPerfectScore(best.validation) ? null : undoneRuinAdvice(job, stages, hasPreset)) ??
     confusedClassesAdvice(test, shareOfWrongLabels) ??
@@ -56,7 +57,9 @@ export function adviceFor(job: ResolvedJob, metrics: RunMetrics, hasPreset = fal
 
 /** Names the likeliest cause of a result that is no better than a trivial baseline or than chance. */
 function failureAdvice(finished: Finished, metrics: RunMetrics): Advice {
-  const isOnlyLoss = metrics.concerns?.every(({ kind }) => kind === 'lossWorseThanChance');
+  const isOnlyLoss = metrics.concerns?.every(
+    ({ kind }) => kind === 'lossWorseThanChance' || kind === 'leakyOfficialSplit',
+  );
   if (isOnlyLoss) {
     const reason = 'the model is overconfident in its errors; check the worst mistakes for wrong labels';
     const { train, output } = finished.job;

@@ -7,6 +7,7 @@ import { correctionText } from '@thaw/job/corrections.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { chosenHeadText } from '@thaw/results/head-text.ts';
 import {
+  leakLabel,
   mainMetric,
   metricText,
   namedMetricsIn,
@@ -109,7 +110,7 @@ function testLines(report: Report): string[] {
   if (test.count === 0) return [`This model was ${notTestedText}.`];
   const metrics = namedMetricsIn(test).filter(({ name }) => name !== 'loss');
   return [
-    '| test metric | value |',
+    `| test metric${leakLabel(test)} | value |`,
     '| --- | --- |',
     ...metrics.map(({ name, title, value }) => `| ${title} | ${metricText(name, value)}${beforeText(report, name)} |`),
     `| loss | ${metricValueText(test.loss)} |`,

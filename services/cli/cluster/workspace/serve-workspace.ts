@@ -8,7 +8,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { markUploadComplete, markUploadStarted } from '@thaw/fetching/upload-markers.ts';
-import { mainMetric } from '@thaw/results/metric-text.ts';
+import { leakOf, mainMetric } from '@thaw/results/metric-text.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { modalities } from '@thaw/tasks/tasks.ts';
@@ -52,6 +52,7 @@ export interface StoredResult {
   /** When the output folder last changed, in ISO 8601. */
   readonly changedAt: string;
   readonly accuracy?: number;
+  readonly leaked?: number;
 }
 
 interface Workspace {
@@ -175,8 +176,9 @@ async function storedResults(folder: string): Promise<StoredResult[]> {
     if (mark === null) continue;
     const changedAt = (await stat(files.jobMark)).mtime.toISOString();
     const text = mark.state === 'Succeeded' ? await readFile(files.report, 'utf8').catch(() => null) : null;
-    const main = text === null ? null : mainMetric((JSON.parse(text) as Report).test);
-    results.push({ name, state: mark.state, changedAt, ...(main && { [main.name]: main.value }) });
+    const test = text === null ? undefined : (JSON.parse(text) as Report).test;
+    const main = test && mainMetric(test);
+    results.push({ name, state: mark.state, changedAt, ...(main && { [main.name]: main.value }), ...leakOf(test) });
   }
   return results.sort((a, b) => b.changedAt.localeCompare(a.changedAt));
 }

@@ -8,7 +8,7 @@ import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
-import { namedMetricsIn } from '@thaw/results/metric-text.ts';
+import { leakOf, namedMetricsIn } from '@thaw/results/metric-text.ts';
 import { wantedNow } from '../membership/choose-members.ts';
 import { usableTrainers } from '../membership/group-size.ts';
 import { scoreAtPause } from '../pauses/pause-point.ts';
@@ -81,6 +81,7 @@ export function jobProgress(
   const awaited = heartbeats.find((beat) => beat.step === slowestBeat?.step && isFilling(beat)) ?? slowestBeat;
   const validation = lastValidation(state);
   const latest = metricsBySplit(state, heartbeats);
+  const test = { ...latest.test, ...(state.test && leakOf(plan.reading)) };
   const isStepping = expected.position.operation === 'Training' && state.phase === 'Training';
   const samplesPerSecond = (isStepping && stageBeat(state, heartbeats)?.samplesPerSecond) || 0;
   const { unit, ofSample } = plan.pace ?? { unit: 'samples', ofSample: 1 };
@@ -111,7 +112,11 @@ export function jobProgress(
     // Only the stored ratio is shown, so that it does not fall when another coordinator takes over.
     ratio: (state.progress ?? advanceProgress(state, expected)).ratio,
     outlook,
-    metrics: { ...latest.train, ...withSplitPrefix('validation', latest), ...withSplitPrefix('test', latest) },
+    metrics: {
+      ...latest.train,
+      ...withSplitPrefix('validation', latest),
+      ...withSplitPrefix('test', { ...latest, test }),
+    },
   };
 }
 

@@ -4,7 +4,7 @@ import { countText } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { type Fact, factList, note } from '@thaw/pages/parts.ts';
-import { lossSummary } from '@thaw/results/metric-text.ts';
+import { leakLabel, lossSummary } from '@thaw/results/metric-text.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { nounOf } from '@thaw/tasks/tasks.ts';
 import type { LiveData } from '../live-data.ts';
@@ -22,7 +22,10 @@ export function endingMarkup(data: LiveData): Markup {
 function testFacts({ state: { test, baseline, plan } }: LiveData): Fact[] {
   if (!test) return [];
   const before: Fact[] = baseline ? [['before training', lossSummary(baseline.test)]] : [];
-  return [...before, ['test', `${lossSummary(test)}, ${countText(test.count, nounOf(plan.task))}`]];
+  return [
+    ...before,
+    ['test', `${lossSummary(test)}, ${countText(test.count, nounOf(plan.task))}${leakLabel(plan.reading)}`],
+  ];
 }
 
 function pathFacts({ status, out }: LiveData): Fact[] {

@@ -54,9 +54,11 @@ test('conversations with the same value in the group field are assigned to the s
   });
 });
 
-test('a group that holds 90% of the conversations is spread over several splits, with a warning', async (context) => {
-  const { warnings } = await divided(context, { 'chat.jsonl': lines(40, (i) => ({ group: i < 36 ? 'a' : 'b' })) });
-  assert.match(warnings, /^2 of 2 groups .*several splits \(".*chat\.jsonl:1"\)/);
+test('conversations in only two groups are refused', async (context) => {
+  await assert.rejects(divided(context, { 'chat.jsonl': lines(40, (i) => ({ group: i < 36 ? 'a' : 'b' })) }), {
+    code: 'DataInvalid',
+    message: /2 groups .*data\.split\.group: path/,
+  });
 });
 
 /** The lines of the conversations in the test set. */

@@ -20,7 +20,12 @@ export function withFrameGroups(samples: SampleList, root: string): SampleList {
   const videoOf = hasVideoFolders(samples) ? parentOf : haveFrameNames(samples) ? videoInName : null;
   if (!videoOf) return samples;
   const grouped = new SampleList(root);
-  for (const sample of samples) grouped.push({ ...sample, likelyGroup: videoOf(sample.id) ?? sample.id });
+  for (const sample of samples) {
+    const { id, set } = sample;
+    // A video's frames can be in several split folders, whereas each split may number its video folders from 1.
+    const name = set && videoOf === videoInName ? id.slice(id.indexOf('/') + 1) : id;
+    grouped.push({ ...sample, likelyGroup: videoOf(name) ?? id });
+  }
   grouped.likelyGroupSource = `of frames from the same video (based on names such as "${samples.ids.at(0)}")`;
   return grouped;
 }

@@ -189,10 +189,10 @@ test('NER and language modeling datasets keep their predefined splits', async (c
   );
 });
 
-test('two text files that differ only in line endings are reported as duplicates', async (context) => {
+test('two text files that differ only in line endings are duplicates', async (context) => {
   const files = Object.fromEntries(rows(12, (i) => [`${splitNames[i % 3]}/${i % 2}/${i}.txt`, `Text\n${i}\n`]));
-  const { warnings } = await indexFiles(context, task, { ...files, 'test/0/copy.txt': 'Text\r\n0\r\n' });
-  assertMessages(warnings, [/copy\.txt = train train\/0\/0\.txt.*line endings/]);
+  const { reading } = await indexFiles(context, task, { ...files, 'test/0/copy.txt': 'Text\r\n0\r\n' });
+  assert.match(reading.splits ?? '', /copy\.txt to train\/0\/0\.txt/);
 });
 
 test('the tables in a folder are assigned to splits by their file names', async (context) => {

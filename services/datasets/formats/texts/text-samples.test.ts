@@ -89,15 +89,12 @@ test('a dataset that consists of one long text file is split into several sample
   assert.equal(data.areParts, true);
 });
 
-test('a text that is in two splits is reported', async (context) => {
-  const rows = Array.from(
-    { length: 6 },
-    (_, i) => `${i < 2 ? 'the same' : `text ${i}`},${['train', 'test', 'validation'][i % 3]}`,
-  );
+test('a test text is left out of the training set', async (context) => {
+  const rows = Array.from({ length: 30 }, (_, i) => `text ${i % 29},${['test', 'validation'][i] ?? 'train'}`);
   const spec = { source: 'file:a.csv', labels: 'none' } as const;
-  const { warnings, manifest } = await indexed(context, { 'a.csv': ['text,split', ...rows].join('\n') }, spec);
-  assert.equal(countOf(manifest), 6);
-  assert.match(warnings.join(), /^1 text .*across splits.*: test a\.csv:3 = train a\.csv:2$/);
+  const { reading, manifest } = await indexed(context, { 'a.csv': ['text,split', ...rows].join('\n') }, spec);
+  assert.equal(countOf(manifest), 29);
+  assert.match(reading.splits ?? '', /a\.csv:2 to a\.csv:31/);
 });
 
 test('a text file is split into one sample per document at end-of-text tokens', async (context) => {

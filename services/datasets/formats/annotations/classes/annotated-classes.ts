@@ -1,12 +1,12 @@
 // Collects the classes that occur in a dataset's annotations, and checks that each occurs in the training set.
 
-import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { background } from '@thaw/common/labels/label.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
 import type { SampleList } from '../../../sample-list.ts';
 import { classesPerSplit } from '../../../splits/class-checks.ts';
+import type { Assignment } from '../../../splits/related-samples.ts';
 
 interface ClassOptions {
   readonly labels: LabelKind;
@@ -17,11 +17,7 @@ interface ClassOptions {
 /**
  * Returns the classes in model output order, background first; empty for tasks without annotations. Throws DataInvalid.
  */
-export function annotatedClasses(
-  listed: SampleList,
-  sets: readonly SplitName[],
-  { labels, location }: ClassOptions,
-): string[] {
+export function annotatedClasses(listed: SampleList, sets: Assignment, { labels, location }: ClassOptions): string[] {
   const { stored, stratified, region, textLayout } = labelRules(labels);
   if (stored !== 'annotations') return [];
   const { train: inTraining, validation, test } = classesPerSplit(listed, sets);
