@@ -12,6 +12,9 @@ import { assertMessages } from './testing/assert-messages.ts';
 
 const image = await photograph({ width: 4, height: 4 });
 
+/** Decoders ignore the bytes after an image. */
+const distinctImage = (name: string): Buffer => Buffer.concat([image, Buffer.from(name)]);
+
 /** The spec of a job that sets only its task and its data. */
 function specOf(task: string, data: Fields) {
   const spec = { task, model: { source: 'file:model' }, data };
@@ -82,13 +85,13 @@ test('the data.maxBadSamples option limits the fraction of missing files in the 
 });
 
 test('each duplicate sample is reported together with its first occurrence', async (context) => {
-  const { copies, isEnough } = await checked(context, { '18.txt': 'text number 4', '2.txt': 'text number 4' });
+  const { copies, isEnough } = await checked(context, { '8.txt': 'text number 4', '2.txt': 'text number 4' });
   assert.equal(isEnough, true);
   assert.deepEqual(
     copies.map(({ reason: _, ...copy }) => copy),
     [
       { set: 'train', id: '4.txt', label: 'even', line: 6 },
-      { set: 'test', id: '18.txt', label: 'even', line: 20 },
+      { set: 'train', id: '8.txt', label: 'even', line: 10 },
     ],
   );
   for (const { reason } of copies) assert.match(reason, /duplicate of 2\.txt \(train\)$/);
@@ -111,7 +114,7 @@ test('an unlabeled row is reported with its line number, even if the dataset has
 });
 
 test('the data check reports both labels if two identical texts are labeled differently', async (context) => {
-  const { copies } = await checked(context, { '13.txt': 'text number 4' });
+  const { copies } = await checked(context, { '9.txt': 'text number 4' });
   assertMessages(
     copies.map(({ reason }) => reason),
     [/4\.txt \(train\).*"odd" instead of "even"$/],
@@ -186,7 +189,10 @@ test('the data check reports a conversation that has no assistant reply', async 
 
 test('an unreadable sample in an S3 bucket is reported with its id and label', async (context) => {
   const names = [1, 2, 3, 4].flatMap((i) => [`cat/${i}.jpg`, `dog/${i}.jpg`]);
-  const objects = { ...Object.fromEntries(names.map((name) => [name, image])), 'dog/5.jpg': 'no picture' };
+  const objects = {
+    ...Object.fromEntries(names.map((name) => [name, distinctImage(name)])),
+    'dog/5.jpg': 'no picture',
+  };
   const s3 = { endpoint: await smallBucket(context, objects) };
   const { samples, unreadable } = await checkedAs(context, { data: { source: 's3://data' } }, {}, s3);
   assert.deepEqual(
@@ -202,7 +208,7 @@ test('the data check warns about flip augmentation if no left/right keypoint pai
     categories: [{ id: 1, name: 'fish', keypoints: ['eye'] }],
     annotations: ids.map((id) => ({ image_id: id, category_id: 1, bbox: [0, 0, 2, 2], keypoints: [1, 1, 2] })),
   });
-  const files = { 'points.json': coco, ...Object.fromEntries(ids.map((id) => [`${id}.jpg`, image])) };
+  const files = { 'points.json': coco, ...Object.fromEntries(ids.map((id) => [`${id}.jpg`, distinctImage(`${id}`)])) };
   for (const [more, isWarned] of [
     [[{ flip: {} }], true],
     [[], false],

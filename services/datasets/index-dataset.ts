@@ -5,6 +5,7 @@ import { type Column, type DigestColumn, TextList } from '@thaw/common/data/colu
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
+import type { TrainedSamples } from '@thaw/common/data/trained-samples.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
@@ -28,6 +29,7 @@ import { archivedSamples, archiveWarnings } from './remote/archived-objects.ts';
 import { isInBucket, requireBucketLabels, stampedObjects, withBucketSource } from './remote/bucket-source.ts';
 import { filesOf as remoteFilesOf } from './remote/remote-files.ts';
 import { isOnWeb, listWeb } from './remote/web-source.ts';
+import { seenSamples, trainedSamplesOf } from './sample-keys.ts';
 import type { LabelColumn, ListedSample, SampleList } from './sample-list.ts';
 import { assignSplits, completeReading } from './splits/assign-splits.ts';
 import { requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
@@ -59,6 +61,8 @@ export interface IndexedDataset {
   readonly labelForm?: string | undefined;
   /** Access to remote samples; absent for a local dataset. */
   readonly remote?: RemoteFiles;
+  /** The record for the trained model. Absent in a resumed run, which has stored it. */
+  readonly trainedSamples?: TrainedSamples;
   /** Set when the samples are parts of one text, each continuing the one before it. */
   readonly areParts?: true;
   /** Set if each sample is a text pair. */
@@ -122,8 +126,8 @@ export async function indexFound(
   const skipWarnings = [...missingWarnings(listed), ...misplacedWarnings(listed, spec)];
   const labelClasses = hasClasses ? listed.labels.toSorted(compareNames) : [];
   if (hasClasses) requireClasses(labelClasses, listed, location);
-  const divide = (duplicates?: Duplicates) => {
-    const assigned = assignSplits(listed, { ...spec, duplicates });
+  const divide = (duplicates?: Duplicates, wasSeen?: readonly boolean[]) => {
+    const assigned = assignSplits(listed, { ...spec, duplicates, wasSeen });
     const { sets } = assigned;
     requireSamples(listed, { ...assigned, split });
     const tags = labelRules(labels).stored === 'classSet' ? collectTags(listed, sets, location) : null;
@@ -136,7 +140,9 @@ export async function indexFound(
   const provisional = divide();
   const files = await filesOf();
   const duplicates = duplicatesIn(listed, files, spec);
-  const { assigned, classWarnings, classes, labelsRead } = duplicates?.size ? divide(duplicates) : provisional;
+  const wasSeen = seenIn(listed, files, spec);
+  const { assigned, classWarnings, classes, labelsRead } =
+    duplicates?.size || wasSeen ? divide(duplicates, wasSeen) : provisional;
   const { sets } = assigned;
   const noun = listed.offsets.length > 0 ? spec.of.noun : 'file';
   const limit = { maxBadSamples: spec.missingMax ?? 0, badSampleFloor: spec.badSampleFloor };
@@ -158,6 +164,7 @@ export async function indexFound(
     warnings: withAddresses([...listingWarnings, ...skipWarnings, ...fileWarnings]),
     listingWarnings: withAddresses(listingWarnings),
     labelForm: listed.labelForm,
+    trainedSamples: trainedSamplesOf({ listed, samples: listed, files: [files] }, { ...spec, ...assigned, manifest }),
     ...(remote && { remote }),
     ...(areParts && { areParts }),
     ...(arePairs && { arePairs }),
@@ -247,6 +254,16 @@ export function duplicatesIn(
     ...(of.canBeInline && !('stamps' in files) ? textCopies(listed, files) : []),
     ...(trustsNames ? namedCopies(listed) : []),
   ]);
+}
+
+/** Returns whether each sample is among the keys in `seen`; undefined without such keys. */
+export function seenIn(
+  listed: SampleList,
+  files: FileDigestColumn | StampedFiles,
+  { seen, of, split }: Pick<DataSpec, 'seen' | 'of' | 'split'>,
+): boolean[] | undefined {
+  const isGrouped = hashSplitOf(split).group !== noGrouping;
+  return seen && seenSamples({ listed, samples: listed, files: [files] }, seen, isGrouped ? of : null);
 }
 
 /** Returns the samples with equal bytes and time ranges. */

@@ -23,6 +23,8 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   readonly split: ResolvedSplit;
   /** Set if the job has its own fractions, which replace the dataset's splits. */
   readonly splitsAgain?: true;
+  /** The keys of the samples that the job's initial model was trained on; absent if it has no record. */
+  readonly seen?: BigUint64Array | undefined;
   /** See `Fractions`. */
   readonly heldOutMax?: number | undefined;
   /** Set if the job may search for its head, which needs folds that keep groups intact. */

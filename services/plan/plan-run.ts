@@ -25,7 +25,7 @@ interface Locations {
 export async function planRun(parsed: ParsedJob, parts: RunParts, locations: Locations): Promise<PreparedJob> {
   const { job, jobDigest, stages, model, previousTask, data, questions, clipSeconds, dataWarnings } = parts;
   const { graph, source, learned } = model;
-  const { manifest, root, remote, missing, labelForm } = data;
+  const { manifest, root, remote, missing, labelForm, trainedSamples } = data;
   const { pretrained, tokenizer, transformersConfig, torchModules } = source;
   const { spec } = parsed.job;
   const { lossPositionsMax } = lossMaskStats(job.task, manifest) ?? {};
@@ -43,6 +43,7 @@ export async function planRun(parsed: ParsedJob, parts: RunParts, locations: Loc
     weights: new Map([...model.weights, ...(previousTask?.weights ?? [])]),
     manifest,
     dataRoot: root,
+    ...(trainedSamples && { trainedSamples }),
     dataWarnings,
     missing,
     ...(lossPositionsMax !== undefined && { lossPositionsMax }),

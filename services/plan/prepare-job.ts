@@ -47,6 +47,7 @@ import { planRun } from './plan-run.ts';
 import { prepareStages } from './prepare-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { openPreviousTask, type PreviousTask, withPreviousTask } from './previous-task.ts';
+import { seenKeys } from './seen-samples.ts';
 import { type StoredDataset, storedChunks } from './stored-dataset.ts';
 
 export interface PrepareOptions {
@@ -97,7 +98,10 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
     options.indexed ??
     withJobLocation(
       parsed,
-      () => indexDataset({ ...dataSpecOf(parsed.job.spec), endMark }, sourceOptions),
+      async () => {
+        const seen = await seenKeys([parsed.job.spec.model], baseDir);
+        return indexDataset({ ...dataSpecOf(parsed.job.spec), endMark, seen }, sourceOptions);
+      },
       locateDataField,
     );
   // Some tasks need the dataset before the model. For dense prediction, image sizes determine the input size. For

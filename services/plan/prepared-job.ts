@@ -3,6 +3,7 @@
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
+import type { TrainedSamples } from '@thaw/common/data/trained-samples.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { UnavailableSample } from '@thaw/datasets/remote/changed-object.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
@@ -54,6 +55,8 @@ export interface PreparedJob {
   readonly replaced?: ReadonlySet<string>;
   readonly manifest: DataManifest;
   readonly dataRoot: string;
+  /** The record for the trained model. Absent in a resumed run, which has stored it. */
+  readonly trainedSamples?: TrainedSamples;
   /** Maximum positions per sequence that need logits in training; absent if all do. */
   readonly lossPositionsMax?: number;
   /** Test prompts for checking exports; absent if the model is not generative. */

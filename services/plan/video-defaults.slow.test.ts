@@ -37,7 +37,11 @@ before(async () => {
 });
 
 function prepare(clips: number, set: string[] = [], options: Partial<PrepareOptions> = {}): Promise<PreparedJob> {
-  const jobText = JSON.stringify({ task: 'videoClassification', model: 'file:V-JEPA 2', data: `file:${clips}.csv` });
+  const jobText = JSON.stringify({
+    task: 'videoClassification',
+    model: 'file:V-JEPA 2',
+    data: { source: `file:${clips}.csv`, split: { official: true } },
+  });
   return prepareJob({
     jobText,
     fileName: 'job.yaml',

@@ -31,7 +31,11 @@ before(async () => {
 });
 
 function prepare(clips: number, ...set: string[]): Promise<PreparedJob> {
-  const jobText = JSON.stringify({ task: 'videoClassification', model: 'file:model', data: `file:${clips}.csv` });
+  const jobText = JSON.stringify({
+    task: 'videoClassification',
+    model: 'file:model',
+    data: { source: `file:${clips}.csv`, split: { official: true } },
+  });
   return prepareJob({ jobText, fileName: 'job.yaml', set, baseDir: folder, cacheDirectory: `${folder}/cache` });
 }
 

@@ -29,6 +29,8 @@ export interface ResultFiles {
   readonly modelfile: string;
   /** Thaw's own model graph, with the tensor names of the safetensors file. */
   readonly graph: string;
+  /** Hashes of the samples that the model was trained on. */
+  readonly trainedSamples: string;
   /** The tokenizer of a text model, in transformers' format. */
   readonly tokenizer: string;
   readonly tokenizerConfig: string;
@@ -70,6 +72,8 @@ export interface ResultFiles {
   readonly givenJob: string;
   /** Folder with the summary and the extracted samples of the dataset, for resuming the run. */
   readonly dataset: string;
+  /** The record of the training samples, from the start of the run on. */
+  readonly savedSamples: string;
   /** The raw test statistics of one cross-validation fold. */
   readonly testedFold: string;
   /** The trained tensors of a served run, which later runs use to test it again. */
@@ -101,6 +105,7 @@ export function resultFiles(out: string): ResultFiles {
     gguf: path.join(modelFolder, 'model.gguf'),
     modelfile: path.join(modelFolder, 'Modelfile'),
     graph: path.join(modelFolder, 'graph.json'),
+    trainedSamples: path.join(modelFolder, 'trained-samples.json'),
     tokenizer: path.join(modelFolder, 'tokenizer.json'),
     tokenizerConfig: path.join(modelFolder, 'tokenizer_config.json'),
     generationConfig: path.join(modelFolder, 'generation_config.json'),
@@ -125,6 +130,7 @@ export function resultFiles(out: string): ResultFiles {
     coordinator: path.join(out, '.thaw', 'coordinator.json'),
     givenJob: path.join(out, '.thaw', 'given-job.json'),
     dataset: path.join(out, '.thaw', 'dataset'),
+    savedSamples: path.join(out, '.thaw', 'dataset', 'samples.json'),
     testedFold: path.join(out, '.thaw', 'tested-fold.json'),
     trained: path.join(out, '.thaw', 'trained.safetensors'),
     mlflow: path.join(out, '.thaw', 'mlflow.json'),

@@ -59,7 +59,7 @@ describe('LoRA adapters', { skip: await skipWithoutEngine() }, () => {
     const backbone = ({ layers }: Graph): string[] =>
       layers.map(({ path }) => path).filter((path) => path.startsWith('backbone/'));
     assert.deepEqual(backbone(found), backbone(tinyGraph()));
-    const evaluated = await runThaw(['evaluate', 'whole', 'images', '--json'], { cwd: folder });
+    const evaluated = await runThaw(['evaluate', 'whole', 'images', '--include-seen', '--json'], { cwd: folder });
     assert.equal(evaluated.status, 0, evaluated.said);
     const { accuracy } = JSON.parse(evaluated.stdout) as { readonly accuracy: number };
     assert.ok(accuracy > 0.8, `${accuracy}`);

@@ -35,7 +35,7 @@ describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, ()
   it('keypoint detection trains deterministically with flip augmentation, even if a trainer is killed', async () => {
     await writeJob('keypointDetection');
     await trainedTwice(folder, 'keypointDetection.yaml', 'points');
-    const { keypointMap50 } = JSON.parse(await thaw('evaluate', 'points', 'shapes', '--json'));
+    const { keypointMap50 } = JSON.parse(await thaw('evaluate', 'points', 'shapes', '--include-seen', '--json'));
     assert.ok(keypointMap50 > 0.3, `keypoint mAP50 ${keypointMap50}`);
     const [{ points }] = await objectsOf('points', '--draw', 'drawn');
     const [left, right, top] = points;
@@ -55,7 +55,7 @@ describe('keypoints and instance masks', { skip: await skipWithoutEngine() }, ()
   it('instance segmentation trains deterministically and predicts masks as RLE and as images', async () => {
     await writeJob('instanceSegmentation');
     await trainedTwice(folder, 'instanceSegmentation.yaml', 'instances');
-    const { maskMap50 } = JSON.parse(await thaw('evaluate', 'instances', 'shapes', '--json'));
+    const { maskMap50 } = JSON.parse(await thaw('evaluate', 'instances', 'shapes', '--include-seen', '--json'));
     assert.ok(maskMap50 > 0.3, `mask mAP50 ${maskMap50}`);
     const [{ area, segmentation }] = await objectsOf('instances', '--masks', 'masks');
     assert.deepEqual(segmentation.size, [shapeHeight, shapeWidth]);

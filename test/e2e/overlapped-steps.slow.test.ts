@@ -16,7 +16,7 @@ import { play } from './chaos/play.ts';
 const job = {
   task: 'videoClassification',
   model: { source: 'file:model', input: flashInput, cut: 'block_1_add2', pooling: 'ordered' },
-  data: { source: 'file:flashes.csv', shards: 16 },
+  data: { source: 'file:flashes.csv', split: { official: true }, shards: 16 },
   train: { microBatch: 2, schedule: { preset: 'lp-lora', epochs: 4 } },
   snapshot: { everySeconds: 0.5 },
   output: { formats: ['safetensors'] },

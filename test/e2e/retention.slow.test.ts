@@ -27,7 +27,7 @@ describe('a job that monitors forgetting of the pretraining task', { skip: await
     await writeTinyJob(folder, { images, changes: { spec: { output: { uri: 'file:source' } } } });
     await thaw(['run', 'job.yaml']);
     await writeImages(path.join(folder, 'new'), { ...images, classes: ['no', 'yes'], seed: 2 });
-    const evaluated = await thaw(['evaluate', 'source', 'file:images', '--json']);
+    const evaluated = await thaw(['evaluate', 'source', 'file:images', '--include-seen', '--json']);
     sourceAccuracy = (JSON.parse(evaluated) as { accuracy: number }).accuracy;
     assert.ok(sourceAccuracy > 0.6, `accuracy of the source model: ${sourceAccuracy}`);
   });

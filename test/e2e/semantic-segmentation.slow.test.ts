@@ -72,7 +72,10 @@ describe('object detection and semantic segmentation', { skip: await skipWithout
     await thaw('run', 'semanticSegmentation.yaml', '--out', 'masks');
     const { test, samples } = await reportOf('masks');
     assert.ok((test.meanIou as number) > 0.35, `mean IoU ${test.meanIou}`);
-    const evaluated = JSON.parse(await thaw('evaluate', 'masks', 'shapes', '--json')) as Record<string, number>;
+    const evaluated = JSON.parse(await thaw('evaluate', 'masks', 'shapes', '--include-seen', '--json')) as Record<
+      string,
+      number
+    >;
     assert.equal(
       evaluated.count,
       Object.values(samples).reduce((sum, count) => sum + count, 0),

@@ -17,7 +17,7 @@ it('a stage restarts at the same steps on one trainer, and on three with a kill'
   const job = {
     task: 'videoClassification',
     model: { source: 'file:model', input: flashInput, pooling: 'ordered' },
-    data: { source: 'file:flashes.csv', shards: 4 },
+    data: { source: 'file:flashes.csv', split: { official: true }, shards: 4 },
     train: {
       microBatch: 4,
       optimizer: { adam: { learningRate: 0.5 } },

@@ -31,7 +31,7 @@ it('validations within epochs change no weights, and are equal on one and two tr
   const job = {
     task: 'videoClassification',
     model: { source: 'file:model', input: flashInput },
-    data: { source: 'file:flashes.csv', shards: 2 },
+    data: { source: 'file:flashes.csv', split: { official: true }, shards: 2 },
     train: { microBatch: 2, localSteps: 3, schedule: { preset: 'lp-lora', epochs: 2 } },
   };
   await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(job));

@@ -69,7 +69,7 @@ it('`thaw predict` and `thaw evaluate` apply the same per-label thresholds to a 
     predicted += labels.length;
     support += truth.length;
   }
-  const evaluated = await runThaw(['evaluate', 'out-1', 'spots.csv', '--json'], { cwd: folder });
+  const evaluated = await runThaw(['evaluate', 'out-1', 'spots.csv', '--include-seen', '--json'], { cwd: folder });
   const { microF1, count } = JSON.parse(evaluated.stdout) as { readonly microF1: number; readonly count: number };
   assert.deepEqual([count, microF1], [predictions.length, (2 * correct) / (predicted + support)]);
 });
@@ -97,7 +97,9 @@ it('multi-label text tagging trains from a CSV file with one column per label', 
   const { averagePrecision } = one.test as unknown as Readonly<Record<string, number>>;
   assert.ok((averagePrecision as number) > 0.8, `mean average precision ${averagePrecision}`);
   await thawOutput(['predict', 'texts-out', 'texts.csv', '--csv', 'predictions.csv'], { cwd: folder });
-  const evaluated = await runThaw(['evaluate', 'texts-out', 'predictions.csv', '--json'], { cwd: folder });
+  const evaluated = await runThaw(['evaluate', 'texts-out', 'predictions.csv', '--include-seen', '--json'], {
+    cwd: folder,
+  });
   const { microF1 } = JSON.parse(evaluated.stdout) as { readonly microF1: number };
   assert.equal(microF1, 1, 'the model scores perfectly against its own predictions');
 });

@@ -40,7 +40,7 @@ it('an NER model learns a synthetic task, with bitwise identical weights for 1 a
   const stored = (name: string) => readFile(path.join(folder, 'names', name), 'utf8');
   assert.match(await stored('model/graph.json'), /"decoding": ?"viterbi"/);
   assert.match(await stored('preprocessing.json'), /"joinsIdentifiers": ?true/);
-  const evaluated = await runThaw(['evaluate', 'names', 'names.jsonl', '--json'], { cwd: folder });
+  const evaluated = await runThaw(['evaluate', 'names', 'names.jsonl', '--include-seen', '--json'], { cwd: folder });
   assert.equal((JSON.parse(evaluated.stdout) as { readonly entityF1: number }).entityF1, 1);
 });
 
@@ -56,7 +56,9 @@ it('a question-answering model gets bitwise identical weights with 1 and 3 train
     answers.push([answer, start, end]);
   }
   assert.deepEqual(answers, [['ce7', 10, 13], ['', undefined, undefined]]); // biome-ignore format: a table
-  const evaluated = await runThaw(['evaluate', 'answered', 'questions.jsonl', '--json'], { cwd: folder });
+  const evaluated = await runThaw(['evaluate', 'answered', 'questions.jsonl', '--include-seen', '--json'], {
+    cwd: folder,
+  });
   assert.equal((JSON.parse(evaluated.stdout) as { readonly exactMatch: number }).exactMatch, 1);
 });
 
@@ -80,7 +82,7 @@ it('a chat model learns from conversations, with bitwise identical weights for 1
   }
   const { said } = await runThaw(['generate', 'answers', ''], { cwd: folder });
   assert.match(said, /\[DataInvalid\].*empty question/);
-  const evaluated = await runThaw(['evaluate', 'answers', 'chat.jsonl', '--json'], { cwd: folder });
+  const evaluated = await runThaw(['evaluate', 'answers', 'chat.jsonl', '--include-seen', '--json'], { cwd: folder });
   assert.equal((JSON.parse(evaluated.stdout) as { readonly nextTokens: number }).nextTokens, 1);
   await context.test('the OpenAI client can query the trained chat model through `thaw serve`', queryWithOpenAiClient);
 });

@@ -26,7 +26,7 @@ before(async () => {
   const job = {
     task: 'videoClassification',
     model: { source: 'file:model', input: flashInput },
-    data: { source: 'file:flashes.csv', shards: 4 },
+    data: { source: 'file:flashes.csv', split: { official: true }, shards: 4 },
     train: { schedule: { preset: 'lp-lora', epochs: 3 } },
     // The head alone is always right, so only the loss can show a gain.
     output: { metric: 'loss', formats: ['safetensors', 'onnx'] },

@@ -47,7 +47,7 @@ test('the inference commands run an image classifier on the GPU', async (context
   });
 
   await context.test('thaw evaluate --gpus 1 evaluates every sample', async () => {
-    const { stdout } = await runOnDriver(cwd, 'evaluate', 'out', 'images', '--json', '--gpus', '1');
+    const { stdout } = await runOnDriver(cwd, 'evaluate', 'out', 'images', '--include-seen', '--json', '--gpus', '1');
     assert.equal(JSON.parse(stdout).count, images.length);
   });
 

@@ -63,7 +63,7 @@ for (const [preset, segments] of [
         input: { size: 224, segments },
         head: [{ attentivePooling: {} }],
       },
-      data: { source: 'file:flashes.csv', shards: 2 },
+      data: { source: 'file:flashes.csv', split: { official: true }, shards: 2 },
       train: { localSteps: 64, schedule: { preset, epochs: 1 } },
       trainers: { gpus: 1, replicas: 1 },
       output: { formats: ['safetensors'] },

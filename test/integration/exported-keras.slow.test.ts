@@ -137,7 +137,12 @@ async function exportCase(name: string, layerCase: LayerCase): Promise<void> {
 /** Copies the exported models and their images to the folder for Keras, and runs `thaw predict` on the images. */
 async function predictTiny({ out, images, prepared }: TinyResult, folder: string): Promise<number[]> {
   const { kerasH5, kerasArchive, modelFolder } = resultFiles(out);
-  assert.deepEqual((await readdir(modelFolder)).sort(), ['graph.json', 'model.h5', 'model.keras']);
+  assert.deepEqual((await readdir(modelFolder)).sort(), [
+    'graph.json',
+    'model.h5',
+    'model.keras',
+    'trained-samples.json',
+  ]);
   await cp(kerasH5, path.join(folder, 'tiny.h5'));
   await cp(kerasArchive, path.join(folder, 'tiny.keras'));
   const files = (await readdir(images, { recursive: true })).filter((name) => name.endsWith('0.png')).sort();

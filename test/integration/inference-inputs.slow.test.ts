@@ -82,7 +82,7 @@ async function resultsOf(root: string, names: readonly string[], hasLabels: bool
   const embeddings = `${root === remote ? 's3://data/' : ''}${out}.${hasLabels ? 'npy' : 'parquet'}`;
   await thaw(`embed out ${input} --out ${embeddings}`);
   await thaw(`label out ${input} --to ${out}.csv --as csv`);
-  const evaluate = () => thaw(`evaluate out ${root}/${names[0]} --json`);
+  const evaluate = () => thaw(`evaluate out ${root}/${names[0]} --include-seen --json`);
   if (!hasLabels) await assert.rejects(evaluate(), { code: 'DataInvalid' });
   return {
     predicted: jsonLines<{ probability: number }>((await thaw(`predict out ${input} --json`)).stdout),
@@ -150,7 +150,7 @@ describe('inference', { skip: typeof server === 'string' && server }, () => {
     const s3 = { endpoint: await smallBucket(context, objects, { ...objects, 'new/wave/gone.mp4': a }, { errorOf }) };
     assert.match((await thaw('predict out s3://data/new --csv f.csv --part 0/1', { s3 })).stderr, /12 predictions/);
     assert.equal(jsonLines(await readFile(path.join(cwd, 'f-00000-of-00001.csv.errors.jsonl'), 'utf8')).length, 3);
-    assert.equal(JSON.parse((await thaw('evaluate out s3://data/new --json', { s3 })).stdout).count, 12);
+    assert.equal(JSON.parse((await thaw('evaluate out s3://data/new --include-seen --json', { s3 })).stdout).count, 12);
     codeOf = () => 'AccessDenied';
     await assert.rejects(thaw('predict out s3://data/new', { s3 }), { code: 'SourceNotFound' });
   });

@@ -35,7 +35,7 @@ async function run(command: typeof evaluateCommand, ...args: string[]): Promise<
   return world;
 }
 
-const evaluate = (...args: string[]) => run(evaluateCommand, ...args);
+const evaluate = (...args: string[]) => run(evaluateCommand, ...args, '--include-seen');
 
 let intactRun: Promise<CapturedWorld> | undefined;
 
@@ -92,6 +92,15 @@ it('thaw evaluate skips undecodable samples and lists them', async () => {
   const same = { data: '', badSamples: [], worstMistakes: [] };
   assert.deepEqual({ ...figures, ...same }, { ...whole, ...same });
   assert.match(world.stderrText(), /^circle\/100\.png cannot be decoded: .+\nsquare\/100\.png cannot be decoded/);
+});
+
+it('thaw evaluate leaves out training samples under any name, and the samples of new classes', async () => {
+  await cp(path.join(folder, 'job', 'images'), path.join(folder, 'grown'), { recursive: true });
+  await rename(path.join(folder, 'grown', 'circle', '000.png'), path.join(folder, 'grown', 'circle', 'moved.png'));
+  await writeFiles(folder, { 'grown/star/0.png': 'a new class' });
+  const { samples } = JSON.parse(await readFile(path.join(folder, 'job/out/report.json'), 'utf8'));
+  const { count, leftOut } = JSON.parse((await run(evaluateCommand, 'job/out', 'grown', '--json')).stdoutText());
+  assert.deepEqual([count, leftOut], [samples.validation + samples.test, { seen: samples.train, newClasses: 1 }]);
 });
 
 describe('thaw evaluate rejects', () => {

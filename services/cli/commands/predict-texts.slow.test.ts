@@ -36,7 +36,9 @@ it('thaw predict classifies texts in folders and on stdin, with the same accurac
   assert.deepEqual(Object.keys(piped.probabilities).sort(), ['calm', 'loud']);
 
   const evaluated = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
-  await evaluateCommand(evaluated).parseAsync(['out', 'texts', '--json', '--engine', 'cpu'], { from: 'user' });
+  await evaluateCommand(evaluated).parseAsync(['out', 'texts', '--include-seen', '--json', '--engine', 'cpu'], {
+    from: 'user',
+  });
   const { count, accuracy } = JSON.parse(evaluated.stdoutText());
   const right = answers.filter(({ file, label }) => file.includes(`/${label}/`));
   assert.deepEqual([count, Math.round(accuracy * count)], [40, right.length]);

@@ -19,19 +19,26 @@ interface Changes {
   readonly seed?: number;
   readonly state?: string;
   readonly metric?: string;
+  readonly dataDigest?: string;
+  readonly leaked?: number;
   /** The test metrics. Absent for an unfinished run. */
   readonly accuracy?: number;
 }
 
 /** Writes the files of an output folder that `thaw runs` reads. */
-async function writeRun(out: string, { seed = 1, state = 'Succeeded', metric = 'accuracy', accuracy }: Changes) {
+async function writeRun(out: string, changes: Changes) {
+  const { seed = 1, state = 'Succeeded', metric = 'accuracy', accuracy, dataDigest = 'same', leaked } = changes;
   const { job, jobDigest } = prepared;
   const changed = { ...job, train: { ...job.train, seed }, output: { ...job.output, metric } };
   const mark = { uid: path.basename(out), name: path.basename(out), jobDigest, pid: null, state };
   await writeJobMarker(out, mark);
-  await writeSavedJob(out, { jobText: '', fileName: 'job.yaml', baseDir: '/' }, { ...prepared, job: changed as never });
+  await writeSavedJob(
+    out,
+    { jobText: '', fileName: 'job.yaml', baseDir: '/' },
+    { ...prepared, manifest: { ...prepared.manifest, digest: dataDigest }, job: changed as never },
+  );
   if (accuracy === undefined) return;
-  const test = { loss: 0.5, accuracy, count: 4, badSamples: 0, worstMistakes: [] };
+  const test = { loss: 0.5, accuracy, count: 4, badSamples: 0, worstMistakes: [], leaked };
   await writeFiles('/', { [resultFiles(out).report]: JSON.stringify({ test, seconds: { total: 60 } }) });
 }
 
@@ -93,6 +100,20 @@ test('thaw runs compare writes an HTML page for runs that share a metric', async
     message: /^c .*loss, .* a .*accuracy; .*output\.metric$/,
   });
   await assert.rejects(run('compare', 'out/none'), { code: 'OutputConflict' });
+});
+
+test('thaw runs compare does not rank runs on different data', async (context) => {
+  const { folder, run } = await worldWith(context, { a: { accuracy: 0.75 }, b: { seed: 2, dataDigest: 'other' } });
+  await run('compare', 'out/a', 'out/b');
+  const page = await readFile(path.join(folder, 'runs.html'), 'utf8');
+  assert.match(page, /different validation samples/);
+  assert.doesNotMatch(page, /id="(best|settings)"|best first/);
+});
+
+test('thaw runs labels the score of an official split that leaks', async (context) => {
+  const { world, run } = await worldWith(context, { a: { accuracy: 0.75, leaked: 3 } });
+  await run();
+  assert.match(world.stdoutText(), /75\.0 % \(leaky/);
 });
 
 test('thaw runs lists runs by folder name, and suggests thaw runs compare', async (context) => {

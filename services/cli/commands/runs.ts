@@ -19,7 +19,7 @@ import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command } from 'commander';
 import { comparePage } from '../runs/compare-page.ts';
 import { type ListedRun, listRuns } from '../runs/list-runs.ts';
-import { comparedRuns, readRun, type StoredRun } from '../runs/read-runs.ts';
+import { comparedRuns, readRun, type StoredRun, shareValidationSet } from '../runs/read-runs.ts';
 import { runsLines } from '../runs/runs-text.ts';
 import { sweepComparison } from '../runs/sweep-comparison.ts';
 import { readSweepRecord } from '../sweep/sweep-folder.ts';
@@ -83,8 +83,12 @@ async function comparison(world: World, folders: readonly string[], page: string
     throw new ThawError('DataInvalid', `${found}; expected runs with the same output.metric`);
   }
   const names = runs.map(({ name }) => name).join(', ');
-  const lead = `Compared by ${metricTitle(metric)} on their validation sets.`;
-  return { title: elideEnd(names, 80), lead, metric, runs: await comparedRuns(runs, page), bestJob: null };
+  const isRanked = await shareValidationSet(runs);
+  const lead = isRanked
+    ? `Compared by ${metricTitle(metric)} on their validation sets.`
+    : 'The runs have different validation samples or classes, so they are not ranked. To compare the models, run `thaw evaluate` on the same new samples.';
+  const compared = await comparedRuns(runs, page, { isRanked });
+  return { title: elideEnd(names, 80), lead, metric, runs: compared, isRanked, bestJob: null };
 }
 
 function listed(world: World, runs: readonly ListedRun[]): string {

@@ -40,7 +40,8 @@ export async function compareModels(world: World, job: string, options: CompareM
   const metric = requireMetric(parsed);
   const { sources: typed, set, folds, samplesMax = defaultComparison(task).samplesMax } = options;
   const candidates = candidatesFor(parsed, { typed, set, cwd: world.cwd });
-  const { foldOf, available, groups } = await foldsOfJob(world, parsed, { folds, samplesMax });
+  const models = candidates.map((candidate) => parseJobFile(text, job, candidate.set).job.spec.model);
+  const { foldOf, available, seen, groups } = await foldsOfJob(world, parsed, { folds, samplesMax }, models);
   const warned = new Set<string>();
   const warn = (warning: string): void => {
     if (!warned.has(warning)) writeText(world.stderr, `warning: ${warning}\n`);
@@ -61,7 +62,8 @@ export async function compareModels(world: World, job: string, options: CompareM
   const words = ['run', job, ...fields.flatMap((field) => ['--set', field])];
   const command = [world.command, ...words.map((word) => (word === '--set' ? word : shellWord(word)))].join(' ');
   const { name } = parsed.job.metadata;
-  return { name, task, metric, folds, samples: foldOf.size, available, groups, networks, recommended, command };
+  const counts = { samples: foldOf.size, available, ...(seen > 0 && { seen }) };
+  return { name, task, metric, folds, ...counts, groups, networks, recommended, command };
 }
 
 function requireMetric({ job: { spec }, where }: ParsedJob): ComparedMetric {

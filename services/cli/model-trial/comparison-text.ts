@@ -19,6 +19,8 @@ export interface Comparison extends Ranking {
   /** Number of samples used, and number available outside the test set. */
   readonly samples: number;
   readonly available: number;
+  /** Number of samples that are left out because a model was trained on them; absent if there are none. */
+  readonly seen?: number;
   /** Number of groups kept within one fold each, or null if samples are not grouped. */
   readonly groups: number | null;
   /** The command that trains the job on the recommended model. */
@@ -47,12 +49,13 @@ export function comparisonText(comparison: Comparison, columns: number): string 
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
 
-function samplesText({ name, task, folds, samples, available, groups }: Comparison): string[] {
+function samplesText({ name, task, folds, samples, available, seen, groups }: Comparison): string[] {
   const all = plural(available, modalityOf(task).noun);
   const usedText = samples < available ? `${samples} of the ${all}` : `the ${all}`;
   const groupsText = groups === null ? '' : `, keeping each of ${groups} groups in one fold`;
+  const leftOut = seen ? [`left out: ${plural(seen, modalityOf(task).noun)} that a model was trained on`] : [];
   const more = samples < available ? '; --samples uses more' : '';
-  return [`${plainText(name)}: ${usedText} outside of the test set${more}`, `${folds} folds${groupsText}`];
+  return [`${plainText(name)}: ${usedText} outside of the test set${more}`, ...leftOut, `${folds} folds${groupsText}`];
 }
 
 function legend(rankedModels: readonly RankedModel[]): string {

@@ -1,6 +1,7 @@
 // Extracts one model's features for a comparison. Samples are split across as many processes as fit on the machine,
 // each computing like a trainer of the job.
 
+import { splitNames } from '@thaw/common/data/manifest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -66,7 +67,8 @@ export async function extractFeatures(
   // Do not cache earlier layers: their features are large, and most of these models are never trained.
   const { trainers } = prepared.job;
   const job = { ...prepared.job, trainers: { ...trainers, cache: { ...trainers.cache, alsoFor: [] } } };
-  const wanted = (['train', 'validation'] as const).flatMap((set) => {
+  // The folds have no test sample of the job, but a trained model's own splits can differ from the job's.
+  const wanted = splitNames.flatMap((set) => {
     const { ids, labels } = prepared.manifest.sets[set];
     const view = set === 'train' ? firstView(job) : 0;
     return Array.from(ids).flatMap((id, index) => {

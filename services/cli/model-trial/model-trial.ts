@@ -5,11 +5,13 @@ import path from 'node:path';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
 import type { GuessedJob } from '@thaw/datasets/guessing/guess-job.ts';
-import { duplicatesIn, findSamples } from '@thaw/datasets/index-dataset.ts';
+import { duplicatesIn, findSamples, seenIn } from '@thaw/datasets/index-dataset.ts';
 import { type FoldOptions, type SelectionFolds, selectionFolds } from '@thaw/datasets/splits/selection-folds.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
+import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { locateDataField, withJobLocation } from '@thaw/plan/error-locations.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { seenKeys } from '@thaw/plan/seen-samples.ts';
 import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
 import { ensureEngine } from '@thaw/terminal/command/ensure-components.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -44,7 +46,13 @@ export interface TrialResult {
   readonly input?: GuessedJob['input'];
 }
 
-export function foldsOfJob(world: World, parsed: ParsedJob, options: FoldOptions): Promise<SelectionFolds> {
+/** The folds have no sample that one of `models` was trained on. */
+export function foldsOfJob(
+  world: World,
+  parsed: ParsedJob,
+  options: FoldOptions,
+  models: readonly JobSpec['model'][] = [],
+): Promise<SelectionFolds> {
   const { cwd, cacheDirectory, s3 } = world;
   const baseDirectory = path.dirname(path.resolve(cwd, parsed.fileName));
   const spec = dataSpecOf(parsed.job.spec);
@@ -55,7 +63,15 @@ export function foldsOfJob(world: World, parsed: ParsedJob, options: FoldOptions
       s3,
       fetching: downloadReporter(world),
     });
-    return selectionFolds(listed, { ...spec, duplicates: duplicatesIn(listed, await filesOf(), spec) }, options);
+    const files = await filesOf();
+    const seenBy = async (some: typeof models) =>
+      seenIn(listed, files, { ...spec, seen: await seenKeys(some, baseDirectory) });
+    const splitting = {
+      ...spec,
+      duplicates: duplicatesIn(listed, files, spec),
+      wasSeen: await seenBy([parsed.job.spec.model]),
+    };
+    return selectionFolds(listed, splitting, { ...options, wasSeen: await seenBy(models) });
   };
   return withJobLocation(parsed, assignFolds, locateDataField);
 }

@@ -24,6 +24,8 @@ export interface Comparison {
   readonly metric: string;
   /** The runs, the best first. */
   readonly runs: readonly ComparedRun[];
+  /** False if the runs' metrics are from different data, so that their order has no meaning. Default: true. */
+  readonly isRanked?: boolean;
   /** Test results, if every run is tested. */
   readonly tested?: TestedRuns;
   /** The job file of the best run, or null if none was written. */
@@ -35,9 +37,10 @@ const chartsMax = 12;
 const bestShown = 3;
 
 export function comparePage(comparison: Comparison): string {
-  const { title, lead, runs, tested } = comparison;
+  const { title, lead, runs, tested, isRanked = true } = comparison;
+  const ranking = () => (isRanked ? [bestSection(comparison), ...settingsSection(comparison)] : []);
   const sections = [
-    ...(tested ? testedSections(tested) : [bestSection(comparison), ...settingsSection(comparison)]),
+    ...(tested ? testedSections(tested) : ranking()),
     curvesSection(comparison),
     allSection(comparison),
   ];
@@ -141,7 +144,7 @@ function curvesSection({ runs, metric }: Comparison): Section {
   };
 }
 
-function allSection({ runs, metric }: Comparison): Section {
+function allSection({ runs, metric, isRanked = true }: Comparison): Section {
   const fields = Object.keys(runs[0]?.settings ?? {});
   const names = shortNames(fields);
   const worst = isLowerBetter(metric) ? Number.MAX_VALUE : -Number.MAX_VALUE;
@@ -162,7 +165,7 @@ function allSection({ runs, metric }: Comparison): Section {
     }),
     { title: 'state', cell: ({ state }) => state },
   ];
-  const caption = `${plural(runs.length, 'run')}, best first`;
+  const caption = `${plural(runs.length, 'run')}${isRanked ? ', best first' : ''}`;
   return { id: 'all', title: 'All runs', body: tableMarkup({ caption, columns, rows: runs, isSortable: true }) };
 }
 

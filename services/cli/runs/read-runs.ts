@@ -11,6 +11,7 @@ import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readEventLines } from '@thaw/results/run-files.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
+import { readTrainedSamples } from '@thaw/results/trained-samples.ts';
 import { validatedEpoch } from '@thaw/results/validated-epoch.ts';
 import { ranked, type Trial } from '@thaw/sweep/compare-trials.ts';
 import type { Settings } from '@thaw/sweep/schema.ts';
@@ -75,12 +76,24 @@ export function differences(runs: readonly StoredRun[]): readonly Settings[] {
   return runs.map(({ fields }) => Object.fromEntries(differing.map((name) => [name, fields[name] ?? null])));
 }
 
+/** Whether the runs were validated on the same samples with the same labels and classes. */
+export async function shareValidationSet(runs: readonly StoredRun[]): Promise<boolean> {
+  const saved = await Promise.all(runs.map(({ folder }) => readSavedJob(folder)));
+  if (new Set(saved.map(({ dataDigest }) => dataDigest)).size === 1) return true;
+  const records = await Promise.all(runs.map(({ folder }) => readTrainedSamples(resultFiles(folder).savedSamples)));
+  return records.every((record) => record && record.validationDigest === records[0]?.validationDigest);
+}
+
 async function eventsIn(folder: string): Promise<readonly JobEvent[]> {
   return newEvents(await readEventLines(resultFiles(folder).events), 0).map(({ event }) => event);
 }
 
-/** Prepares runs for comparison, best first. `page` is the folder that the page will be written to. */
-export async function comparedRuns(runs: readonly StoredRun[], page: string): Promise<readonly ComparedRun[]> {
+/** Prepares runs for comparison, best first if they are ranked. `page` is the folder that the page will be written to. */
+export async function comparedRuns(
+  runs: readonly StoredRun[],
+  page: string,
+  { isRanked = true } = {},
+): Promise<readonly ComparedRun[]> {
   const metric = runs[0]?.metric ?? 'loss';
   const settings = differences(runs);
   const compared = await Promise.all(
@@ -101,7 +114,7 @@ export async function comparedRuns(runs: readonly StoredRun[], page: string): Pr
   );
   const rank = ({ value }: ComparedRun): number =>
     isLowerBetter(metric) ? (value ?? Infinity) : -(value ?? -Infinity);
-  return compared.toSorted((a, b) => rank(a) - rank(b));
+  return isRanked ? compared.toSorted((a, b) => rank(a) - rank(b)) : compared;
 }
 
 interface SweepLocation {

@@ -30,6 +30,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { concernsOf } from '@thaw/results/concerns.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readTrainedSamples, writeTrainedSamples } from '@thaw/results/trained-samples.ts';
 import { resampling } from '@thaw/tasks/modalities/resampling.ts';
 import { promptTurns } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { withoutEmptyReasoning } from '@thaw/tasks/modalities/texts/empty-reasoning.ts';
@@ -158,6 +159,8 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
     await writeJsonAtomic(files.calibration, fitted, 'writing the calibration');
   }
   await writeThresholds(files.thresholds, state, manifest.classes);
+  const trainedSamples = prepared.trainedSamples ?? (await readTrainedSamples(files.savedSamples));
+  if (trainedSamples) await writeTrainedSamples(files.trainedSamples, trainedSamples);
   await writeQuestions(files.questions, prepared);
   if (report.serving?.isServed) await saveTrainedTensors(out, await blobs.read(chosenWeights(state).stored.digest));
   await writeFileAtomic(

@@ -14,6 +14,7 @@ import type { DatasetFacts } from '@thaw/plan/stored-dataset.ts';
 import { jsonManifestPrefix, migrateManifest } from '@thaw/results/migration/manifest.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readRecord } from '@thaw/results/run-files.ts';
+import { writeTrainedSamples } from '@thaw/results/trained-samples.ts';
 import { blobsStartingWith } from './find-blobs.ts';
 
 const savedDatasetVersion = 1;
@@ -44,6 +45,7 @@ export async function saveDataset(out: string, prepared: PreparedJob, isNew = fa
   const before = isNew ? null : await readSavedDataset(out);
   const saved = { version: savedDatasetVersion, ...datasetOf(prepared) };
   if (before && before.remote?.root === saved.remote?.root) return;
+  if (prepared.trainedSamples) await writeTrainedSamples(resultFiles(out).savedSamples, prepared.trainedSamples);
   await writeJsonAtomic(factsFile(out), saved, 'saving the dataset summary in the output folder');
   const extracted = extractedFile(prepared.manifest);
   if (extracted === null) return;

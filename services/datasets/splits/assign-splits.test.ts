@@ -1,4 +1,3 @@
-import type { Assignment } from './related-samples.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
@@ -9,6 +8,7 @@ import { anySample } from '@thaw/tasks/tasks.ts';
 import { type ListedSample, SampleList } from '../sample-list.ts';
 import { assertMessages } from '../testing/assert-messages.ts';
 import { type AssignedSplits, assignSplits } from './assign-splits.ts';
+import type { Assignment } from './related-samples.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 

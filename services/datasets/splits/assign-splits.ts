@@ -14,14 +14,25 @@ import type { SampleList } from '../sample-list.ts';
 import { splitByFold } from './folds.ts';
 import { givenSplits, officialSplits } from './given-splits.ts';
 import { type LikelyGroups, likelyGroups, noGrouping, regrouped } from './likely-groups.ts';
-import { type Assignment, type Relations, relationsOf, separated, sizeOf, testLeak } from './related-samples.ts';
+import {
+  type Assignment,
+  type Relations,
+  relationsOf,
+  relatives,
+  separated,
+  sizeOf,
+  testLeak,
+} from './related-samples.ts';
 import { type Duplicates, groupedForFolds, splitWithDuplicates } from './split-duplicates.ts';
 import { boundedFractions } from './split-samples.ts';
 import { stratificationView } from './stratification.ts';
+import { unseenSplits, withRelatives } from './unseen-splits.ts';
 
 export interface AssignedSplits {
   readonly sets: Assignment;
   readonly dividedBy: 'fractions' | 'column' | 'folders';
+  /** The inferred groups; null if there are none, or if the job specifies a group column. */
+  readonly groups: LikelyGroups | null;
   /** The inferred group column, if the job specifies none. */
   readonly groupColumn?: string | undefined;
   /** How Thaw made or completed the splits, for the summary of the dataset. */
@@ -35,6 +46,8 @@ export interface AssignedSplits {
 export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'heldOutMax' | 'splitsAgain'> & {
   /** Absent if duplicates are unknown. */
   readonly duplicates?: Duplicates | undefined;
+  /** Whether the job's initial model was trained on each sample; absent if that is unknown. */
+  readonly wasSeen?: readonly boolean[] | undefined;
 };
 
 export interface SplitContext extends SplitOptions {
@@ -45,15 +58,22 @@ export interface SplitContext extends SplitOptions {
 
 /** Splits the samples. Throws DataInvalid if the requested folds are impossible, or an official split is missing. */
 export function assignSplits(listed: SampleList, options: SplitOptions): AssignedSplits {
-  const { split, splitsAgain, duplicates } = options;
+  const { split, duplicates, wasSeen } = options;
   const groups = inferredGroups(listed, options);
   const context = { ...options, split: hashSplitOf(split), groups, relations: relationsOf(listed, groups, duplicates) };
+  const assigned = { ...chosenSplits(listed, split, context), groups };
+  return wasSeen ? withoutSeen(listed, assigned, { ...context, wasSeen }, split.isOfficial) : assigned;
+}
+
+type ChosenSplits = Omit<AssignedSplits, 'groups'>;
+
+function chosenSplits(listed: SampleList, split: SplitOptions['split'], context: SplitContext): ChosenSplits {
   if (split.kind !== 'explicit' && !arePresplit(listed)) {
     if (!split.isOfficial) return splitByHash(listed, context);
     const found = 'the dataset defines no splits; expected split folders or a split column, or remove this field';
     throw new ThawError('DataInvalid', `spec.data.split.official: ${found}`);
   }
-  if (splitsAgain || context.split.fold) {
+  if (context.splitsAgain || context.split.fold) {
     const assigned = splitByHash(listed, context);
     return { ...assigned, notes: ["replacing the dataset's own splits", ...assigned.notes] };
   }
@@ -76,7 +96,7 @@ export function assignSplits(listed: SampleList, options: SplitOptions): Assigne
   };
 }
 
-function splitByHash(listed: SampleList, context: SplitContext): AssignedSplits {
+function splitByHash(listed: SampleList, context: SplitContext): ChosenSplits {
   const { split, labels, duplicates, heldOutMax, groups, relations } = context;
   const { stratified, stored } = labelRules(labels);
   const { fold } = split;
@@ -107,6 +127,36 @@ function splitByHash(listed: SampleList, context: SplitContext): AssignedSplits 
       ),
       ...(leak ? [`${leak.text}, so add samples that are not copies`] : []),
     ],
+  };
+}
+
+/** Moves the held-out samples that the initial model has seen to the training set. An official split only counts them. */
+function withoutSeen(
+  listed: SampleList,
+  assigned: AssignedSplits,
+  { split, labels, relations, wasSeen }: SplitContext & { readonly wasSeen: readonly boolean[] },
+  isOfficial = false,
+): AssignedSplits {
+  const seen = withRelatives(relations, wasSeen);
+  const heldOut = assigned.sets.filter((set, index) => seen[index] && set !== null && set !== 'train');
+  if (heldOut.length === 0) return assigned;
+  const found = `the model was already trained on ${plural(heldOut.length, 'held-out sample')} or on their groups`;
+  if (isOfficial) {
+    const related = relatives(relations, assigned.sets, 'test', 'train');
+    const leaked = assigned.sets.filter((set, index) => set === 'test' && (seen[index] || related.has(index))).length;
+    return { ...assigned, notes: [...assigned.notes, found], ...(leaked > 0 && { leaked }) };
+  }
+  // A fold or the dataset determines its test set, and a stable split must not depend on other samples.
+  const isFree = assigned.dividedBy === 'fractions' && !split.fold;
+  const refilled = split.isStable ? [] : isFree ? (['test', 'validation'] as const) : (['validation'] as const);
+  const by = labelRules(labels).stratified;
+  const samples = stratificationView(listed, { by, names: listed.annotationClasses, isForFolds: true });
+  const remedy = 'add new samples, or start from the pretrained model';
+  return {
+    ...assigned,
+    sets: separated(relations, unseenSplits(assigned.sets, { samples, relations, seen, refilled })),
+    notes: [...assigned.notes, `${found}: moving them to the training set`],
+    obstacles: [`${found}, so ${remedy}`, ...(assigned.obstacles ?? [])],
   };
 }
 

@@ -46,7 +46,7 @@ export function requireSamples(
   if (dividedBy === 'column') {
     const found = `the dataset's own splits have no ${empty} sample`;
     const expected = `expected samples in every split, or fractions in data.split, to split all ${samples.length} samples by hash`;
-    throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
+    throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${[...obstacles, expected].join('; ')}`);
   }
   const split = dividedBy === 'fractions' ? hashSplitOf(given) : given;
   const requested = split.kind === 'hash' ? `${split[empty]} of ${sampleCountText(samples)}` : split[empty];

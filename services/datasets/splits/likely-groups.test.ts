@@ -72,7 +72,7 @@ test('clips are grouped by the source video in their file names', () => {
 
 test("assigning new groups to a dataset's samples replaces all of the old groups", () => {
   const list = inColumn({ file: '/1', group: 'old' }, { file: '/2', group: 'old' });
-  const other = regrouped(list, { what: '', of: ({ file }) => (file === '/1' ? 'new' : undefined) });
+  const other = regrouped(list, { what: '', hasOwnNames: true, of: ({ file }) => (file === '/1' ? 'new' : undefined) });
   assert.deepEqual(
     [...other].map((sample) => 'group' in sample && sample.group),
     ['new', false],

@@ -16,13 +16,15 @@ export interface LikelyGroups {
   readonly what: string;
   /** The column that defines the groups, if any. */
   readonly column?: string;
+  /** Whether a group has the same name in another dataset. False if it is named by a position or a folder of frames. */
+  readonly hasOwnNames: boolean;
   /** Returns the name of a sample's group; undefined if it has none. */
   of(sample: ListedSample): string | undefined;
 }
 
 /** Returns the inferred groups; null if there is no evidence, or if no two samples belong together. */
 export function likelyGroups(samples: SampleList, files: GroupedFiles): LikelyGroups | null {
-  const listed = listedGroups(samples);
+  const listed = listedGroups(samples, files);
   if (listed && samples.groupColumn !== undefined) return listed;
   const finer = listed ?? videoGroups(samples, files);
   const sourceOf = hasFileNames(samples, files) ? namedSources(samples) : null;
@@ -31,6 +33,7 @@ export function likelyGroups(samples: SampleList, files: GroupedFiles): LikelyGr
   for (let index = 0; example === undefined; index++) example = sourceOf(samples.at(index) as ListedSample);
   return {
     what: `of people or recordings (based on names such as "${example}")`,
+    hasOwnNames: true,
     of: (sample) => sourceOf(sample) ?? finer?.of(sample) ?? sample.group,
   };
 }
@@ -42,12 +45,14 @@ export function hasFileNames({ offsets }: SampleList, { canBeInline }: GroupedFi
   return !canBeInline || offsets.length === 0;
 }
 
-function listedGroups(samples: SampleList): LikelyGroups | null {
+function listedGroups(samples: SampleList, { sourceOf }: GroupedFiles): LikelyGroups | null {
+  // The readers of videos take groups from a field, and the others from positions unless there is a column.
+  const hasOwnNames = samples.groupColumn !== undefined || sourceOf !== undefined;
   if (samples.likelyGroupSource !== undefined)
-    return { what: samples.likelyGroupSource, of: ({ likelyGroup }) => likelyGroup };
+    return { what: samples.likelyGroupSource, hasOwnNames, of: ({ likelyGroup }) => likelyGroup };
   if (samples.groupColumn !== undefined) {
     const column = samples.groupColumn;
-    const groups = { what: `from the column "${column}"`, column, of: joinedByFile(samples) };
+    const groups = { what: `from the column "${column}"`, column, hasOwnNames, of: joinedByFile(samples) };
     if (hasMultiFileGroup(samples, groups)) return groups;
   }
   return null;
@@ -60,7 +65,7 @@ function videoGroups(samples: SampleList, { sourceOf }: GroupedFiles): LikelyGro
   const of = (sample: ListedSample): string | undefined => sourceOf(nameOf(sample)) ?? sample.group;
   for (const sample of samples)
     if (example === '' && sourceOf(nameOf(sample)) !== null) example = nameOf(sample).replace(/^.*\//, '');
-  const groups = { what: `of clips from the same video (based on names such as "${example}")`, of };
+  const groups = { what: `of clips from the same video (based on names such as "${example}")`, hasOwnNames: true, of };
   return example !== '' && hasMultiFileGroup(samples, groups, nameOf) ? groups : null;
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { indexFiles } from '../testing/index-files.ts';
 import { SampleList } from '../sample-list.ts';
+import { indexFiles } from '../testing/index-files.ts';
 import { namedCopies } from './named-copies.ts';
 import { withGroups } from './split-duplicates.ts';
 
@@ -30,11 +30,16 @@ for (const [names, families] of [
 }
 
 test('copies stay in the split of their original, unless the job disables grouping', async (context) => {
-  const names = Array.from({ length: 120 }, (_, i) => `class${i % 2}/take${i % 40}${['', '_dark', '_aug1'][i % 3]}.png`);
+  const names = Array.from(
+    { length: 120 },
+    (_, i) => `class${i % 2}/take${i % 40}${['', '_dark', '_aug1'][i % 3]}.png`,
+  );
   const files = Object.fromEntries(names.map((name) => [name, name]));
   const takesPerSplit = async (split: object) => {
     const { manifest } = await indexFiles(context, 'imageClassification', files, { split });
-    return Object.values(manifest.sets).map(({ ids }) => new Set(Array.from(ids, (id) => /take\d+/.exec(id)?.[0])).size);
+    return Object.values(manifest.sets).map(
+      ({ ids }) => new Set(Array.from(ids, (id) => /take\d+/.exec(id)?.[0])).size,
+    );
   };
   assert.deepEqual(await takesPerSplit({}), [32, 4, 4]);
   assert.notDeepEqual(await takesPerSplit({ group: 'path' }), [32, 4, 4]);

@@ -37,6 +37,12 @@ it('model selection cross-validates on all training and validation samples', () 
   assert.deepEqual([available, groups, new Set(foldOf.values()).size], [180, null, 5]);
 });
 
+it('model selection leaves out and counts the samples that a candidate was trained on', () => {
+  const wasSeen = Array.from({ length: 200 }, (_, index) => index < 100);
+  const { foldOf, available, seen } = selectionFolds(listOf(), spec, { ...all, wasSeen });
+  assert.deepEqual([available + seen, Math.min(...[...foldOf.keys()].map(Number)) >= 100], [180, true]);
+});
+
 it('model selection does not use the samples of a predefined test set', () => {
   const list = listOf((index) => ({ set: index < 50 ? 'test' : index < 70 ? 'validation' : 'train' }));
   const ids = [...selectionFolds(list, spec, all).foldOf.keys()].map(Number);

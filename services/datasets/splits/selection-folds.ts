@@ -10,15 +10,18 @@ import type { SampleList } from '../sample-list.ts';
 import { assignSplits, inferredGroups, type SplitOptions } from './assign-splits.ts';
 import { foldOfEach } from './folds.ts';
 import { regrouped } from './likely-groups.ts';
-import type { Assignment } from './related-samples.ts';
+import { type Assignment, relationsOf } from './related-samples.ts';
 import { groupedForFolds } from './split-duplicates.ts';
 import { mapColumn, type SplitSample, unitName } from './units.ts';
+import { withRelatives } from './unseen-splits.ts';
 
 export interface SelectionFolds {
   /** The 1-based fold of each selected sample, by sample id. */
   readonly foldOf: ReadonlyMap<string, number>;
   /** Number of samples outside the test set. */
   readonly available: number;
+  /** Number of other samples outside the test set, which are left out because a compared model has seen them. */
+  readonly seen: number;
   /** Number of groups among the selected samples; null if they are ungrouped. */
   readonly groups: number | null;
 }
@@ -28,6 +31,8 @@ export interface FoldOptions {
   readonly samplesMax: number;
   /** Restricts the selection to this many of the most frequent classes. Default: all. */
   readonly classesMax?: number;
+  /** Whether one of the compared models was trained on each sample. */
+  readonly wasSeen?: readonly boolean[] | undefined;
 }
 
 /** Minimum number of samples per class: one to train on and one to test. */
@@ -40,13 +45,14 @@ const perClassMin = 2;
 export function selectionFolds(
   listed: SampleList,
   spec: SplitOptions,
-  { folds, samplesMax, classesMax }: FoldOptions,
+  { folds, samplesMax, classesMax, wasSeen }: FoldOptions,
 ): SelectionFolds {
-  const { sets } = assignSplits(listed, spec);
-  const likely = inferredGroups(listed, spec);
+  const { sets, groups: likely } = assignSplits(listed, spec);
+  const isSeen = wasSeen ? withRelatives(relationsOf(listed, likely, spec.duplicates), wasSeen) : [];
+  const seen = sets.filter((set, index) => isSelectable(set) && isSeen[index]).length;
   const hasClasses = labelRules(spec.labels).stratified === 'class';
   const candidates = Array.from(likely ? regrouped(listed, likely) : listed)
-    .filter((_, index) => isSelectable(sets[index]))
+    .filter((_, index) => isSelectable(sets[index]) && !isSeen[index])
     .map((sample): SplitSample => (hasClasses ? sample : { ...sample, label: '' }));
   const byClass = [...groupBy(candidates, ({ label }) => label)].sort(([, a], [, b]) => b.length - a.length);
   const classes = new Set(byClass.slice(0, classesMax).map(([label]) => label));
@@ -56,12 +62,14 @@ export function selectionFolds(
   const assigned = foldOfEach(grouped, folds);
   if (typeof assigned === 'string') {
     const remedy = 'use a smaller --folds, or a finer data.split.group';
-    throw new ThawError('DataInvalid', `--folds: outside the test set, ${assigned}: ${remedy}`);
+    const outside = `outside the test set${seen > 0 ? ` and the models' ${seen} training samples` : ''}`;
+    throw new ThawError('DataInvalid', `--folds: ${outside}, ${assigned}: ${remedy}`);
   }
   const groups = new Set(selected.map(unitName)).size;
   return {
     foldOf: new Map(selected.map(({ id }, index) => [id, assigned[index] as number])),
     available: candidates.length,
+    seen,
     groups: groups < selected.length ? groups : null,
   };
 }

@@ -76,6 +76,12 @@ export function namedSources(samples: SampleList): ((sample: ListedSample) => st
   return null;
 }
 
+/** Returns every name in a sample's path that can be a person or a recording. */
+export function possibleSources(samples: SampleList, sample: ListedSample): (string | undefined)[] {
+  const path = pathOf(samples, sample);
+  return schemes.map((scheme) => scheme(...path));
+}
+
 interface Source {
   /** The label of its first sample. */
   readonly label: string;

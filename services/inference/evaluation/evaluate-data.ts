@@ -9,6 +9,7 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { chunksIn } from '@thaw/datasets/chunking/chunk-videos.ts';
 import { eosTokenFor } from '@thaw/datasets/eos-token.ts';
 import { modelOutput } from '@thaw/graph/model-output.ts';
+import { readTrainedSamples } from '@thaw/results/trained-samples.ts';
 import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
 import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { labelRulesOf, modalityOf, nounOf } from '@thaw/tasks/tasks.ts';
@@ -38,6 +39,8 @@ import {
 
 export interface EvaluateOptions extends DeviceChoice {
   readonly json: boolean;
+  /** Whether to score the samples that the model was trained on too. */
+  readonly includeSeen?: boolean;
 }
 
 export async function evaluateData(
@@ -48,8 +51,11 @@ export async function evaluateData(
 ): Promise<void> {
   const { world } = context;
   const result = await openModelAt(context, out);
+  const { trainedSamplesFile: record } = result;
+  const trained = record === undefined || options.includeSeen ? undefined : await readTrainedSamples(record);
   const {
     split,
+    leftOut,
     missing = [],
     ...listed
   } = await readLabeledData(data, {
@@ -59,6 +65,7 @@ export async function evaluateData(
     labels: result.labels,
     columns: result.columns,
     ignore: result.ignore,
+    trained,
     endMark: await eosTokenFor(result.task, (result.preprocessing as Partial<TextSettings>).tokenizer),
     hasPairs: readsPairs(result),
     skeleton: modelOutput(result.graph).skeleton,
@@ -70,7 +77,7 @@ export async function evaluateData(
   const needsTokenizing = labelRulesOf(result.task).textLayout !== undefined;
   const scored = await (needsTokenizing ? evaluateTexts : evaluate)(context, { ...work, samples: listed });
   const absent = missing.map((id) => ({ id, reason: 'the file does not exist' }));
-  const evaluation = { ...scored, badSamples: [...scored.badSamples, ...absent] };
+  const evaluation = { ...scored, ...(leftOut && { leftOut }), badSamples: [...scored.badSamples, ...absent] };
   for (const sample of evaluation.badSamples) writeText(world.stderr, `${badSampleText(sample)}\n`);
   if (evaluation.count === 0) {
     throw new ThawError('DataInvalid', `DATA: none of ${listed.ids.length} samples can be decoded`);

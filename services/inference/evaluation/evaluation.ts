@@ -1,7 +1,7 @@
 // Computes the metrics of `thaw evaluate`, in the format of the report's test section and as text. Uses the
 // coordinator's metric code and the same integer sums.
 
-import { none, timeText } from '@thaw/common/text/number-text.ts';
+import { none, plural, timeText } from '@thaw/common/text/number-text.ts';
 import { modelOutput } from '@thaw/graph/model-output.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import { metricText, namedMetricsIn, operatingPointText } from '@thaw/results/metric-text.ts';
@@ -15,6 +15,7 @@ import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { padToWidth, plainText } from '@thaw/terminal/display-width.ts';
 import { shareCell } from '@thaw/terminal/metric-cells.ts';
 import { elideEnd, widest } from '@thaw/terminal/text-columns.ts';
+import type { LabeledData } from '../inputs/labeled-data.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { LabeledSamples } from '../process/messages.ts';
 import { confusionText } from './confusion-text.ts';
@@ -50,7 +51,8 @@ export function badSampleText({ id, reason, undecoded = [] }: BadSample): string
 }
 
 /** An evaluation in the format of the test section of report.json. */
-export type Evaluation = Omit<TestReport, 'epoch' | 'badSamples'> & { readonly badSamples: readonly BadSample[] };
+export type Evaluation = Omit<TestReport, 'epoch' | 'badSamples'> &
+  Pick<LabeledData, 'leftOut'> & { readonly badSamples: readonly BadSample[] };
 
 type ClassMetrics = ClassDetails['perClass'][number];
 
@@ -89,12 +91,21 @@ export function evaluationText(evaluation: Evaluation, noun = 'sample', views?: 
   const cells = Math.max('samples'.length, widest(metrics.map(([title]) => title))) + 2;
   return [
     `${`${noun}s`.padEnd(cells)}${test.count}${viewsText}${unreadable}`,
+    ...leftOutTexts(evaluation, noun).map((text) => `${'left out'.padEnd(cells)}${text}`),
     ...metrics.map(([title, text]) => `${title.padEnd(cells)}${text}`),
     ...(test.operatingPoint ? [operatingPointText(test.operatingPoint)] : []),
     '',
     ...(classifier ? [...classTable(classifier.perClass), '', ...confusionText(classifier), ''] : []),
     ...tables.flatMap((table) => [...metricTable(table), '']),
   ].join('\n');
+}
+
+function leftOutTexts({ leftOut }: Evaluation, noun: string): string[] {
+  const { seen = 0, newClasses = 0 } = leftOut ?? {};
+  return [
+    ...(seen > 0 ? [`${plural(seen, noun)} seen in training, by content or group`] : []),
+    ...(newClasses > 0 ? [`${plural(newClasses, noun)} of classes that the model does not know`] : []),
+  ];
 }
 
 function metricTable({ title, columns, rows }: MetricTable): string[] {

@@ -1,6 +1,7 @@
 // Reads the DATA argument of `thaw evaluate`: a folder, CSV/JSONL file or example dataset that contains only the
 // model's classes.
 
+import type { TrainedSamples } from '@thaw/common/data/trained-samples.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { Skeleton } from '@thaw/common/labels/skeleton.ts';
@@ -23,6 +24,7 @@ import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { asSource } from '@thaw/terminal/command/options.ts';
 import type { LabeledSamples } from '../process/messages.ts';
 import { isBucketAddress } from './input-buckets.ts';
+import type { ListedPiece } from './list-pieces.ts';
 import { type ListingResources, listPieces } from './list-pieces.ts';
 import { type SampleChoice, scoredSamples } from './scored-samples.ts';
 
@@ -41,6 +43,8 @@ export interface DataOptions extends WithDownloadListener, ListingResources {
   readonly endMark?: string | undefined;
   /** Whether the model takes text pairs. */
   readonly hasPairs?: boolean;
+  /** The model's training samples, which are left out. */
+  readonly trained?: TrainedSamples | undefined;
   /** The keypoints of a pose model. */
   readonly skeleton?: Skeleton | undefined;
 }
@@ -48,6 +52,8 @@ export interface DataOptions extends WithDownloadListener, ListingResources {
 const namesShownMax = 8;
 
 export interface LabeledData extends LabeledSamples, SampleChoice {
+  /** The number of samples that are left out, if any: those that the model has seen, and those of new classes. */
+  readonly leftOut?: { readonly seen: number; readonly newClasses: number };
   /** Set where the samples are parts of one text. */
   readonly areParts?: true;
 }
@@ -93,9 +99,18 @@ async function labeledDataAt(location: string, options: DataOptions): Promise<La
   const { samples: listed, column, warnings, areParts } = await listPieces(location, 'DATA', sampleOptions);
   const labelWarnings = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];
   for (const warning of [...warnings, ...labelWarnings]) warn?.(warning);
-  const { samples, ...choice } = scoredSamples(listed, warn);
-  if (labelRules(kind).stored === 'class')
-    requireKnownClasses(new Set(samples.map(({ label }) => label)), labels, location);
+  const { samples: scored, ...choice } = scoredSamples(listed, warn);
+  const known = labelRules(kind).stored === 'class' ? ofKnownClasses(scored, labels, location) : scored;
+  const { trained } = options;
+  const samples = trained
+    ? await (await import('./unseen-samples.ts')).unseenSamples(known, {
+        trained,
+        location,
+        listed: column,
+        reading: sampleOptions,
+      })
+    : known;
+  const leftOut = { seen: known.length - samples.length, newClasses: scored.length - known.length };
   if (column.skeleton && options.skeleton)
     requireSameKeypoints(column.skeleton, options.skeleton, { location: `DATA: ${location}`, of: 'the model' });
   const sorted = [...samples].sort((a, b) => compareNames(a.id, b.id));
@@ -107,6 +122,7 @@ async function labeledDataAt(location: string, options: DataOptions): Promise<La
   );
   return {
     ...choice,
+    ...(samples.length < scored.length && { leftOut }),
     ids: sorted.map(({ id }) => id),
     files: sorted.map(({ file }) => file),
     labels: sorted.map(({ label }) => numbers.numberOf(label)),
@@ -153,11 +169,17 @@ function numbersOf(
   return { numberOf: labelRules(kind).stored === 'class' ? indexByName(labels) : () => 0, warnings: [] };
 }
 
-/** Throws for classes that the model does not know. Classes without samples are allowed. */
-function requireKnownClasses(found: ReadonlySet<string>, labels: readonly string[], location: string): void {
+/**
+ * Returns the samples of the model's classes. Other classes are new if the data also has all of the model's. Otherwise
+ * they may be renamed ones, and it throws DataInvalid.
+ */
+function ofKnownClasses(samples: readonly ListedPiece[], labels: readonly string[], location: string) {
+  const found = new Set(samples.map(({ label }) => label));
   const labelOf = indexByName(labels);
   const unknown = [...found].filter((label) => labelOf(label) < 0).sort(compareNames);
-  if (unknown.length === 0) return;
+  if (unknown.length === 0) return samples;
+  const known = samples.filter(({ label }) => labelOf(label) >= 0);
+  if (new Set(known.map(({ label }) => labelOf(label))).size === labels.length) return known;
   const hint = spellingHint(
     unknown,
     labels.filter((label) => !found.has(label)),

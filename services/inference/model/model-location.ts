@@ -16,7 +16,7 @@ import { openTrainedModel, type TrainedModel } from './open-trained-model.ts';
 const files = resultFiles('');
 const settingFiles = [
   ...[files.report, files.labels, files.preprocessing, files.calibration, files.thresholds],
-  ...[files.graph, files.tokenizer, files.tokenizerConfig, files.transformersConfig],
+  ...[files.graph, files.tokenizer, files.tokenizerConfig, files.transformersConfig, files.trainedSamples],
 ];
 /** In the order in which readWeights() prefers them. Only one format is downloaded. */
 const weightFormats = [

@@ -58,6 +58,8 @@ export interface TrainedModel {
   readonly clipSeconds?: number | undefined;
   /** Test-time views whose predictions are averaged; absent for a single view. */
   readonly testViews?: TestViews | undefined;
+  /** The path of the record of the training samples, which models of 0.7.0 and earlier lack. */
+  readonly trainedSamplesFile?: string;
   /** The temperature of a calibrated model; 1 otherwise. */
   readonly temperature: number;
   /** Per-label decision thresholds in output order. Only multi-label models have them. */
@@ -107,8 +109,9 @@ export async function openTrainedModel(
   const { name, task, columns, ignore, labelForm, clipSeconds, testViews } = report;
   const loss = storedLoss(report, files.report);
   const inference = { preprocessing, clipSeconds, testViews, temperature, thresholds, confidenceThreshold };
+  const dataset = { columns, ignore, labelForm, trainedSamplesFile: files.trainedSamples };
   if (found === report.weightsDigest)
-    return { name, task, graph, weights, weightsDigest: found, labels, ...inference, loss, columns, ignore, labelForm };
+    return { name, task, graph, weights, weightsDigest: found, labels, ...inference, loss, ...dataset };
   throw new ThawError(
     'ModelInvalid',
     `${file}: found weights with digest ${found}; expected ${report.weightsDigest} (weightsDigest in ${files.report}). ` +

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { floatsOf, readSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { addLayer } from '@thaw/graph/infer.ts';
 import { kerasName } from '@thaw/graph/keras-name.ts';
@@ -42,6 +43,26 @@ export async function folderFiles(given: string): Promise<string[] | null> {
   if (folder === null || (await pathExists(path.join(folder, 'model.json')))) return null;
   const names = (await readdir(folder)).filter((name) => /\.(json|safetensors|jinja|txt)$/.test(name));
   return names.sort().map((name) => path.join(folder, name));
+}
+
+/** Returns the paths of graph.json and model.safetensors in an output folder or model folder, if it has both. */
+export async function nativeFiles(given: string): Promise<string[]> {
+  const folder = await modelFolder(given);
+  const files = folder === null ? [] : ['graph.json', 'model.safetensors'].map((name) => path.join(folder, name));
+  return (await Promise.all(files.map(pathExists))).every(Boolean) ? files : [];
+}
+
+/**
+ * Returns the model as Thaw trained it, if the folder of a layers-model has that too and the job keeps its input shape. The
+ * export replaces some layers by equivalent ones, which would change the cache keys of its features.
+ */
+export async function nativeModel(source: string, exported: Graph, { baseDirectory }: OpenOptions) {
+  const [file] = source.startsWith('file:')
+    ? await nativeFiles(path.resolve(baseDirectory, source.slice('file:'.length)))
+    : [];
+  if (file === undefined || inputShapeOf(exported).length < 3) return null;
+  const { graph, weights } = await openTrainedSource(path.dirname(file), source);
+  return inputShapeOf(graph).join() === inputShapeOf(exported).join() ? { graph, weights } : null;
 }
 
 /** Finds the model's files: in the given folder, or in the `model` subfolder that `thaw run` writes. */

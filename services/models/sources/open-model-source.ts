@@ -22,7 +22,7 @@ import { classifierCut } from './classifier-cut.ts';
 import { readExampleModel } from './example-model.ts';
 import { fetchSource } from './fetch-source.ts';
 import type { ModelSource, OpenOptions } from './model-source.ts';
-import { openFolder } from './open-folder.ts';
+import { nativeModel, openFolder } from './open-folder.ts';
 
 /** Throws SourceNotFound, ModelInvalid or NotSupported. */
 export async function openModelSource(named: string, options: OpenOptions): Promise<ModelSource> {
@@ -40,6 +40,7 @@ export async function openModelSource(named: string, options: OpenOptions): Prom
   const model = modelOf(read, matchWeights(read.graph, stored, raw.weightsName));
   return {
     ...model,
+    ...(await nativeModel(source, model.graph, options)),
     digest: digestOfLayersModel(raw),
     defaultCut: raw.cut ?? classifierCut(model.graph),
     origin: raw.origin,

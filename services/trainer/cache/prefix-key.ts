@@ -6,6 +6,7 @@ import { canonicalJson } from '@thaw/common/data/digest.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { tensorDigest } from '@thaw/common/tensors/weight-digests.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
+import { kerasName } from '@thaw/graph/keras-name.ts';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import type { EngineClass } from '../engine/engine.ts';
 
@@ -28,21 +29,30 @@ export function prefixKey(
   const layers = graph.layers
     .filter(({ path }) => wanted.has(path))
     .map(({ path, kind, config, inputs, weights, outputShape }) => {
-      const values = weights.map(({ name, shape }) => [name, shape, digestOf(name)]);
-      return { path, kind, config, inputs, outputShape, values };
+      const values = weights.map(({ name, shape }) => [
+        exportedName(path) + name.slice(path.length),
+        shape,
+        digestOf(name),
+      ]);
+      return { path: exportedName(path), kind, config, inputs: inputs.map(exportedName), outputShape, values };
     });
   // Most updates of a library change no bits, so versions are left to the verification of other writers' rows.
   const { version: _, ...hardware } = engineClass;
   return hexDigest({
     numericsVersion,
     layers,
-    boundary,
+    boundary: boundary.map(exportedName),
     preprocessing,
     hardware,
     blockSize,
     rules,
     ...(isHalf && { isHalf }),
   });
+}
+
+/** A layer's path after an export, so that a job that continues from a trained model finds its features. */
+function exportedName(path: string): string {
+  return path.startsWith('backbone/') ? `backbone/${kerasName(path)}` : path;
 }
 
 /** The key of samples before they enter a model. Compact copies are the same on every CPU, and have no `engine`. */

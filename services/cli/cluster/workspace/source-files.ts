@@ -13,7 +13,8 @@ import type { SampleReadOptions } from '@thaw/datasets/formats/sample-format.ts'
 import { layersModelFiles } from '@thaw/models/keras/layers-model-file.ts';
 import { isOnnxSource, onnxFilesAt } from '@thaw/models/onnx/reading/onnx-source.ts';
 import { peftFileNames } from '@thaw/models/peft/peft-adapters.ts';
-import { folderFiles } from '@thaw/models/sources/open-folder.ts';
+import { folderFiles, nativeFiles } from '@thaw/models/sources/open-folder.ts';
+import { trainedSamplesFile } from '@thaw/results/trained-samples.ts';
 import { anySample } from '@thaw/tasks/tasks.ts';
 import { offeredFiles } from './local-digests.ts';
 import type { FileToSend } from './send-files.ts';
@@ -55,7 +56,9 @@ export async function sourcePaths(
   });
   const isFolder = source.kind === 'data' && found?.isDirectory() === true;
   const resolved = found ? new DataPath(main, { field, isFile: found.isFile() }) : await DataPath.at(main, field);
-  return { main, isFolder, paths: [...(await filesToSend(source, resolved, { of, ...options }))] };
+  const paths = [...(await filesToSend(source, resolved, { of, ...options }))];
+  const record = source.kind === 'model' || source.kind === 'adapters' ? trainedSamplesFile(main) : undefined;
+  return { main, isFolder, paths: record === undefined || paths.includes(record) ? paths : [...paths, record] };
 }
 
 async function filesToSend(
@@ -66,7 +69,8 @@ async function filesToSend(
   const main = resolved.location;
   if (kind === 'model' && /\.(h5|hdf5|keras|safetensors)$/i.test(main)) return [main];
   if (kind === 'model' && isOnnxSource(`file:${main}`)) return onnxFilesAt(main, location);
-  if (kind === 'model') return (await folderFiles(main)) ?? layersModelFiles(main, location);
+  if (kind === 'model')
+    return (await folderFiles(main)) ?? [...(await layersModelFiles(main, location)), ...(await nativeFiles(main))];
   if (kind === 'adapters') return peftFileNames.map((name) => path.join(main, name));
   if (kind === 'place' && !main.endsWith('.csv')) return resolved.isFile ? [main] : [];
   return (await findData(resolved, options)).files();
