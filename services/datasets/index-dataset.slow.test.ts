@@ -23,7 +23,7 @@ function indexed(baseDirectory: string, spec: Partial<DataSpec> = {}): Promise<I
 function classFolders(root: string, classes: readonly string[], perClass = 10): Record<string, string> {
   return Object.fromEntries(
     classes.flatMap((label) =>
-      Array.from({ length: perClass }, (_, i) => [`${root}/${label}/${i}.png`, `${label} ${i}`]),
+      Array.from({ length: perClass }, (_, i) => [`${root}/${label}/${i}.png`, `${root} ${label} ${i}`]),
     ),
   );
 }
@@ -64,7 +64,7 @@ test("the dataset digest depends on file contents, names and labels, but not on 
   };
   const seen = [
     manifest.digest,
-    await digestAfter(() => writeFiles(folder, { 'set/a/3.png': 'a 4' })),
+    await digestAfter(() => writeFiles(folder, { 'set/a/3.png': 'set a 4' })),
     await digestAfter(() => rename(path.join(folder, 'set/a/3.png'), path.join(folder, 'set/a/33.png'))),
     await digestAfter(() => rename(path.join(folder, 'set/a/33.png'), path.join(folder, 'set/b/33.png'))),
     (await indexed(folder, { split: { ...byHash, train: 0.4, test: 0.4 } })).manifest.digest,

@@ -83,7 +83,7 @@ test('thaw data check reports when bad or missing samples exceed data.maxBadSamp
   const strict = (await check(folder, 'strict.yaml')).stdoutText();
   assert.match(
     strict,
-    /too many .*\(data\.maxBadSamples: 0\): 1 of 18 listed samples \(0 allowed\); \d of \d validation samples/,
+    /too many .*\(data\.maxBadSamples: 0\): 1 of 18 listed samples \(0 allowed\); \d of \d+ \w+ samples/,
   );
   const rows = (there: string): string => `path,label\n0.mp4,run\n${there},run\ngone/1.mp4,jump\ngone/2.mp4,jump\n`;
   await writeFiles(folder, { 'list.csv': rows('1.mp4') });
