@@ -416,7 +416,7 @@ test('a multi-label class that is absent from the test set causes a warning', as
 });
 
 test('an indexed dataset is flagged as text pairs if its table has a text_pair column', async (context) => {
-  const rows = splitNames.flatMap((set) => ['a', 'b'].map((label) => `It is ${label}.,So ${set}.,${label},${set}`));
+  const rows = splitNames.flatMap((set) => ['a', 'b'].map((label) => `${set} ${label},So ${set}.,${label},${set}`));
   const arePairsWith = async (second: string) => {
     const folder = await folderWith(context, { 'set.csv': [`text,${second},label,split`, ...rows].join('\n') });
     return (await indexed(folder, { source: 'file:set.csv', of: textModality })).arePairs;

@@ -25,7 +25,7 @@ export async function writeTrainedSamples(file: string, { keys, ...facts }: Trai
   await writeJsonAtomic(file, { version, ...facts, keys: text }, 'writing the record of the training samples');
 }
 
-/** Returns undefined without the file, as for a model of 0.7.0. Throws ModelInvalid or VersionUnknown. */
+/** Returns undefined if the model has no record. Throws ModelInvalid or VersionUnknown. */
 export async function readTrainedSamples(file: string): Promise<TrainedSamples | undefined> {
   if (!existsSync(file)) return undefined;
   const { keys, groupColumn, validationDigest } = await readVersionedFile(file, { schema, version });

@@ -209,10 +209,7 @@ export const transformerWorkloads = {
 /** The default schedule of a large video job: the head search, the head, and LoRA with local steps. */
 export const stagedVideoWorkload: Workload = {
   ...videoModel('V-JEPA 2'),
-  data: {
-    fields: { source: 'file:flashes.csv', split: { official: true } },
-    write: (folder) => writeFlashClips(folder),
-  },
+  data: part('flashes.csv', (folder) => writeFlashClips(folder), { split: { official: true } }),
   train: { schedule: { preset: 'lp-lora', epochs: 1 }, localSteps: 2 },
 };
 

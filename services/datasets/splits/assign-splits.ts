@@ -8,37 +8,25 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { hashSplitOf } from '@thaw/job/resolve.ts';
-import type { HashSplit } from '@thaw/job/resolved-job.ts';
 import type { DataSpec } from '../list-samples.ts';
 import type { SampleList } from '../sample-list.ts';
+import type { SplitAssignment } from './class-checks.ts';
 import { splitByFold } from './folds.ts';
-import { givenSplits, officialSplits } from './given-splits.ts';
+import { type GivenOptions, givenSplits, officialSplits } from './given-splits.ts';
 import { type LikelyGroups, likelyGroups, noGrouping, regrouped } from './likely-groups.ts';
-import {
-  type Assignment,
-  type Relations,
-  relationsOf,
-  relatives,
-  separated,
-  sizeOf,
-  testLeak,
-} from './related-samples.ts';
+import { type Assignment, relationsOf, relatives, separated, sizeOf, testLeak } from './related-samples.ts';
 import { type Duplicates, groupedForFolds, splitWithDuplicates } from './split-duplicates.ts';
 import { boundedFractions } from './split-samples.ts';
 import { stratificationView } from './stratification.ts';
 import { unseenSplits, withRelatives } from './unseen-splits.ts';
 
-export interface AssignedSplits {
-  readonly sets: Assignment;
-  readonly dividedBy: 'fractions' | 'column' | 'folders';
+export interface AssignedSplits extends Omit<SplitAssignment, 'split'> {
   /** The inferred groups; null if there are none, or if the job specifies a group column. */
   readonly groups: LikelyGroups | null;
   /** The inferred group column, if the job specifies none. */
   readonly groupColumn?: string | undefined;
   /** How Thaw made or completed the splits, for the summary of the dataset. */
   readonly notes: readonly string[];
-  /** The constraints that can leave a split empty, each with its remedy. */
-  readonly obstacles?: readonly string[];
   /** The number of test samples of an official split that are related to training samples; absent if none is. */
   readonly leaked?: number;
 }
@@ -50,11 +38,7 @@ export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'heldOutMa
   readonly wasSeen?: readonly boolean[] | undefined;
 };
 
-export interface SplitContext extends SplitOptions {
-  readonly split: HashSplit;
-  readonly groups: LikelyGroups | null;
-  readonly relations: Relations;
-}
+type SplitContext = Omit<SplitOptions, 'split'> & GivenOptions;
 
 /** Splits the samples. Throws DataInvalid if the requested folds are impossible, or an official split is missing. */
 export function assignSplits(listed: SampleList, options: SplitOptions): AssignedSplits {

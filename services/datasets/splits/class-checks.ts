@@ -10,7 +10,6 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { hashSplitOf } from '@thaw/job/resolve.ts';
 import type { ResolvedSplit } from '@thaw/job/resolved-job.ts';
 import type { ListedSample, SampleList } from '../sample-list.ts';
-import type { AssignedSplits } from './assign-splits.ts';
 import { perSplit } from './per-split.ts';
 import type { Assignment } from './related-samples.ts';
 
@@ -32,8 +31,12 @@ export function requireClasses(classes: readonly string[], samples: SampleList, 
   throw new ThawError('DataInvalid', `spec.data.source: ${found}; expected two or more${hint}`);
 }
 
-export interface SplitAssignment extends Pick<AssignedSplits, 'sets' | 'dividedBy' | 'obstacles'> {
+export interface SplitAssignment {
+  readonly sets: Assignment;
   readonly split: ResolvedSplit;
+  readonly dividedBy: 'fractions' | 'column' | 'folders';
+  /** The constraints that can leave a split empty, each with its remedy. */
+  readonly obstacles?: readonly string[];
 }
 
 /** Requires samples in every split. Throws DataInvalid. */

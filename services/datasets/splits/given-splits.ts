@@ -3,14 +3,22 @@
 import { fractionText } from '@thaw/common/data/bad-sample-limit.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import type { HashSplit } from '@thaw/job/resolved-job.ts';
+import type { DataSpec } from '../list-samples.ts';
 import type { SampleList } from '../sample-list.ts';
-import type { SplitContext } from './assign-splits.ts';
-import { regrouped } from './likely-groups.ts';
-import { type Assignment, separated, sizeOf, testLeak, withoutRelatives } from './related-samples.ts';
-import { splitWithDuplicates } from './split-duplicates.ts';
+import { type LikelyGroups, regrouped } from './likely-groups.ts';
+import { type Assignment, type Relations, separated, sizeOf, testLeak, withoutRelatives } from './related-samples.ts';
+import { type Duplicates, splitWithDuplicates } from './split-duplicates.ts';
 import { boundedFractions } from './split-samples.ts';
 import { stratificationView } from './stratification.ts';
 import type { SplitSample } from './units.ts';
+
+export interface GivenOptions extends Pick<DataSpec, 'labels' | 'heldOutMax'> {
+  readonly split: HashSplit;
+  readonly groups: LikelyGroups | null;
+  readonly duplicates?: Duplicates | undefined;
+  readonly relations: Relations;
+}
 
 interface NotedSplits {
   readonly sets: Assignment;
@@ -24,7 +32,7 @@ const lossMax = { samples: 0.1, ofClass: 0.5 };
 const validationLossMax = 0.5;
 
 /** Returns the dataset's own splits without leakage, or the reason why its test set cannot be kept. */
-export function givenSplits(listed: SampleList, context: SplitContext): NotedSplits | string {
+export function givenSplits(listed: SampleList, context: GivenOptions): NotedSplits | string {
   const { relations } = context;
   const { sets: given, notes } = withSplit(listed, listedSplits(listed), 'test', context);
   const trained = withoutRelatives(relations, given, 'train', 'test');
@@ -43,7 +51,7 @@ export function givenSplits(listed: SampleList, context: SplitContext): NotedSpl
 }
 
 /** Returns the dataset's own splits, with their leakage. */
-export function officialSplits(listed: SampleList, context: SplitContext): NotedSplits {
+export function officialSplits(listed: SampleList, context: GivenOptions): NotedSplits {
   const tested = withSplit(listed, listedSplits(listed), 'test', context);
   const { sets, notes } = withSplit(listed, tested.sets, 'validation', context);
   return { sets, notes: [...tested.notes, ...notes] };
@@ -56,7 +64,7 @@ function listedSplits(listed: SampleList): Assignment {
 function isSmallLoss(
   listed: SampleList,
   { before, after }: Record<'before' | 'after', Assignment>,
-  { labels }: SplitContext,
+  { labels }: GivenOptions,
 ): boolean {
   if (sizeOf(after, 'train') < (1 - lossMax.samples) * sizeOf(before, 'train')) return false;
   const by = labelRules(labels).stratified;
@@ -87,7 +95,7 @@ function withSplit(
   listed: SampleList,
   given: Assignment,
   set: keyof typeof takenFrom,
-  { split, groups, labels, duplicates, heldOutMax }: SplitContext,
+  { split, groups, labels, duplicates, heldOutMax }: GivenOptions,
 ): NotedSplits {
   const other = set === 'test' ? 'validation' : 'test';
   if (given.includes(set) || !given.includes('train') || !given.includes(other)) return { sets: given, notes: [] };

@@ -58,7 +58,7 @@ export interface TrainedModel {
   readonly clipSeconds?: number | undefined;
   /** Test-time views whose predictions are averaged; absent for a single view. */
   readonly testViews?: TestViews | undefined;
-  /** The path of the record of the training samples, which models of 0.7.0 and earlier lack. */
+  /** The path of the record of the training samples, which a model need not have. */
   readonly trainedSamplesFile?: string;
   /** The temperature of a calibrated model; 1 otherwise. */
   readonly temperature: number;
