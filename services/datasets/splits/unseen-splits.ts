@@ -28,21 +28,22 @@ const takenMax = 0.5;
 
 /** Moves the seen samples to the training set, and refills the other splits class by class. */
 export function unseenSplits(given: Assignment, { samples, relations, seen, refilled }: UnseenOptions): Assignment {
-  const sets = given.map((set, index) => (set && seen[index] ? 'train' : set));
+  // The unseen samples are dealt out again, because one split may have all of them.
+  const sets = given.map((set, index) => (set && (seen[index] || refilled.includes(set)) ? 'train' : set));
   const lost = new Counts();
   const spare = new Counts();
   for (const [index, set] of sets.entries()) {
     if (set !== 'train') continue;
     const { label, shows = [label] } = samples.at(index) as SplitSample;
     lost.add(`${given[index]} ${label}`, 1);
-    for (const name of shows) spare.add(name, takenMax);
+    for (const name of shows) spare.add(name, given[index] === 'train' || seen[index] ? takenMax : 1);
   }
   for (const unit of unitsInHashOrder(samples, relations)) {
     if (unit.some((index) => seen[index] || sets[index] !== 'train')) continue;
     const members = unit.map((index) => samples.at(index) as SplitSample);
     const classes = members.flatMap(({ label, shows = [label] }) => shows);
-    const need = (set: SplitName) =>
-      members.reduce((sum, { label }) => sum + lost.of(`${set} ${label}`), 0) / unit.length;
+    const labels = [...new Set(members.map(({ label }) => label))];
+    const need = (set: SplitName) => labels.reduce((sum, label) => sum + lost.of(`${set} ${label}`), 0);
     const [set] = refilled.filter((one) => need(one) >= unit.length / 2).sort((a, b) => need(b) - need(a));
     if (!set || [...groupBy(classes, (name) => name)].some(([name, { length }]) => spare.of(name) < length)) continue;
     for (const index of unit) sets[index] = set;
