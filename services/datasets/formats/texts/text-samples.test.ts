@@ -30,6 +30,11 @@ async function contentsOf({ manifest, root }: IndexedDataset): Promise<Record<st
 }
 
 const countOf = ({ sets }: DataManifest): number => splitNames.reduce((sum, set) => sum + sets[set].ids.length, 0);
+/** Joins texts that differ, because identical parts would be duplicates. */
+const repeated = (length: number, text: (i: number) => string): string =>
+  Array.from({ length }, (_, i) => text(i)).join('');
+const paragraph = (i: number): string => `A paragraph of ${1000 + i} words.\n\n`;
+
 const reviews = Array.from({ length: 10 }, (_, i) => `"Café, no. ${i}\nsecond line",${i % 2 === 0 ? 'good' : 'bad'}`);
 
 test('texts in a CSV column such as Review are read as samples, with their line numbers as ids', async (context) => {
@@ -83,7 +88,7 @@ test('one large text is split losslessly into parts of whole paragraphs', async 
 });
 
 test('a dataset that consists of one long text file is split into several samples', async (context) => {
-  const whole = 'A paragraph of some words.\n\n'.repeat(400);
+  const whole = repeated(400, paragraph);
   const data = await indexed(context, { 'set/book.txt': whole }, { labels: 'none' });
   assert.ok(countOf(data.manifest) > 3);
   assert.equal(data.areParts, true);
@@ -111,7 +116,7 @@ test('a text file is split into one sample per document at end-of-text tokens', 
 });
 
 test('if a dataset marks document ends with end-of-text tokens, a long file without one stays one sample', async (context) => {
-  const long = 'A paragraph of some words.\n\n'.repeat(1000);
+  const long = repeated(1000, paragraph);
   const files = {
     'set/a.txt': 'One.<|endoftext|>Two.<|endoftext|>',
     'set/b/c.txt': 'Three.<|endoftext|>Four.',
@@ -128,7 +133,7 @@ test('if a dataset marks document ends with end-of-text tokens, a long file with
 });
 
 test('a long document is split into parts, with the end-of-text token only after the last part', async (context) => {
-  const long = 'A paragraph of some words.\n\n'.repeat(1000);
+  const long = repeated(1000, paragraph);
   const data = await indexed(
     context,
     { 'all.txt': `Short.<|endoftext|>${long}` },
@@ -141,7 +146,7 @@ test('a long document is split into parts, with the end-of-text token only after
 });
 
 test('a text without paragraphs is split at the ends of lines', async (context) => {
-  const whole = `${'x'.repeat(99)}\n`.repeat(130);
+  const whole = repeated(130, (i) => `${`${i}`.padEnd(99, 'x')}\n`);
   const contents = await contentsOf(
     await indexed(context, { 'a.txt': whole }, { source: 'file:a.txt', labels: 'none' }),
   );
@@ -160,7 +165,7 @@ test('a text file that is blank or has the wrong encoding is rejected', async (c
     code: 'DataInvalid',
     message: /a\.txt: .*no text$/,
   });
-  const files = { 'a.txt': Buffer.from(`One.\n\n${'Un café noir.\n\n'.repeat(600)}`, 'latin1') };
+  const files = { 'a.txt': Buffer.from(`One.\n\n${repeated(600, (i) => `Un café noir ${i}.\n\n`)}`, 'latin1') };
   await assert.rejects(indexed(context, files, spec), {
     code: 'DataInvalid',
     message: /a\.txt:3: .*UTF-8/,
