@@ -21,6 +21,10 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   /** Format of the source; detected if absent. */
   readonly format?: DataFormat | undefined;
   readonly split: ResolvedSplit;
+  /** Set if the job has its own fractions, which replace the dataset's splits. */
+  readonly splitsAgain?: true;
+  /** The keys of the samples that the job's initial model was trained on; absent if it has no record. */
+  readonly seen?: BigUint64Array | undefined;
   /** See `Fractions`. */
   readonly heldOutMax?: number | undefined;
   /** Set if the job may search for its head, which needs folds that keep groups intact. */

@@ -17,6 +17,7 @@ import { withoutPackedAttention } from '@thaw/graph/packed-attention.ts';
 import { stageGraph } from '@thaw/graph/stages/stage-parts.ts';
 import { foldStandardization, withoutStandardization } from '@thaw/graph/standardization.ts';
 import { chosenModel, seededWeights } from '@thaw/job/chosen-model.ts';
+import { hashSplitOf } from '@thaw/job/resolve.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';
 import { writeForPeft } from '@thaw/models/peft/peft-files.ts';
 import { possibleFormats, withReadable } from '@thaw/models/require-formats.ts';
@@ -29,6 +30,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { concernsOf } from '@thaw/results/concerns.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readTrainedSamples, writeTrainedSamples } from '@thaw/results/trained-samples.ts';
 import { resampling } from '@thaw/tasks/modalities/resampling.ts';
 import { promptTurns } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { withoutEmptyReasoning } from '@thaw/tasks/modalities/texts/empty-reasoning.ts';
@@ -157,6 +159,8 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
     await writeJsonAtomic(files.calibration, fitted, 'writing the calibration');
   }
   await writeThresholds(files.thresholds, state, manifest.classes);
+  const trainedSamples = prepared.trainedSamples ?? (await readTrainedSamples(files.savedSamples));
+  if (trainedSamples) await writeTrainedSamples(files.trainedSamples, trainedSamples);
   await writeQuestions(files.questions, prepared);
   if (report.serving?.isServed) await saveTrainedTensors(out, await blobs.read(chosenWeights(state).stored.digest));
   await writeFileAtomic(
@@ -169,7 +173,7 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
     }),
     'writing the model card',
   );
-  if (job.data.split.kind === 'hash' && job.data.split.fold)
+  if (hashSplitOf(job.data.split).fold)
     await writeJsonAtomic(files.testedFold, testedFold(state, manifest.classes), "writing the fold's test results");
   const timed = withActivities(report, state, (clock.wall() - startedAt) / 1000);
   const page = await makeReportPage({

@@ -60,6 +60,8 @@ export interface TrainedModel {
   readonly clipSeconds?: number | undefined;
   /** Test-time views whose predictions are averaged; absent for a single view. */
   readonly testViews?: TestViews | undefined;
+  /** The path of the record of the training samples, which a model need not have. */
+  readonly trainedSamplesFile?: string;
   /** The temperature of a calibrated model; 1 otherwise. */
   readonly temperature: number;
   /** Per-label decision thresholds in output order. Only multi-label models have them. */
@@ -108,11 +110,11 @@ export async function openTrainedModel(
   const { weights, file } = await readWeights(files, graph);
   const found = weightsDigest(weights, weightDigestCache(cache));
   const { name, task, columns, ignore, maxBadSamples, labelForm, clipSeconds, testViews } = report;
-  const data = { columns, ignore, maxBadSamples, labelForm };
   const loss = storedLoss(report, files.report);
   const inference = { preprocessing, clipSeconds, testViews, temperature, thresholds, confidenceThreshold };
+  const dataset = { columns, ignore, maxBadSamples, labelForm, trainedSamplesFile: files.trainedSamples };
   if (found === report.weightsDigest)
-    return { name, task, graph, weights, weightsDigest: found, labels, ...inference, loss, ...data };
+    return { name, task, graph, weights, weightsDigest: found, labels, ...inference, loss, ...dataset };
   throw new ThawError(
     'ModelInvalid',
     `${file}: found weights with digest ${found}; expected ${report.weightsDigest} (weightsDigest in ${files.report}). ` +
