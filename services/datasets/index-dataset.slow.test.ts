@@ -48,7 +48,7 @@ test('class folders are indexed in sorted order and split with stratification', 
     );
     assert.deepEqual(
       [...byteLengths],
-      ids.map(() => 3),
+      ids.map(() => 7),
     );
   }
 });
@@ -92,12 +92,12 @@ test('files of a dataset too large to hash are identified by name, size and modi
   const folder = await folderWith(context, classFolders('set', ['a', 'b']));
   const directories = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') };
   const spec = { source: 'file:set', split: byHash, of: anySample };
-  const unread = () => indexDataset(spec, { ...directories, readBytesMax: 59 });
+  const unread = () => indexDataset(spec, { ...directories, readBytesMax: 139 });
   const { manifest, warnings } = await unread();
-  assert.match(warnings.join(), /^20 files \(60 B\) .*duplicates/);
+  assert.match(warnings.join(), /^20 files \(140 B\) .*duplicates/);
   assert.deepEqual([manifest.sets.train.contents, manifest.sets.train.stamps?.length], [undefined, 12]);
   // A dataset exactly at the limit is hashed.
-  const read = await indexDataset(spec, { ...directories, readBytesMax: 60 });
+  const read = await indexDataset(spec, { ...directories, readBytesMax: 140 });
   assert.deepEqual([read.manifest.stampsDigest, read.warnings], [undefined, []]);
   const later = new Date(Date.now() + 60_000);
   await utimes(path.join(folder, 'set/a/3.png'), later, later);

@@ -25,6 +25,18 @@ export function featurePoolingConfig(
   return { pool_size: cell, strides: cell, padding: 'same', stored_as: precision };
 }
 
+/** Returns the reduction that a trained model has, if any. It is the inverse of featurePoolingConfig(). */
+export function storedFeaturesOf({ layers }: Graph): StoredFeatures | undefined {
+  const layer = layers.findLast(storesFeatures);
+  if (!layer) return undefined;
+  const [[frames = 1, height = 1, width = 1], [framesPerStep = 1]] = [
+    layer.outputShape,
+    layer.config.pool_size as number[],
+  ];
+  const precision = layer.config.stored_as as FeaturePrecision;
+  return { grid: Math.max(height, width), ...(framesPerStep > 1 && { timeSteps: frames }), precision };
+}
+
 /** The largest number of equal parts of `frames`, up to `partsMax`. */
 export function equalParts(frames: number, partsMax: number): number {
   let parts = Math.max(1, partsMax);

@@ -37,7 +37,9 @@ for (const [name, fields, formats] of [
     };
     const { prepared, out } = await writeTinyResult(folder, { formats, changes: { spec }, write });
     const data = { ...(fields as { data?: Fields }).data, split: { train: 0.4, validation: 0.3, test: 0.3 } };
-    const model = { source: 'file:out', input: undefined, head: undefined };
+    // The length of a text's input follows the dataset, unless the job sets it.
+    const ownInput = fields === textClassChanges ? (fields as { model: Fields }).model.input : undefined;
+    const model = { source: 'file:out', input: ownInput, head: undefined };
     const jobText = aTinyJob({ spec: { ...spec, model, data } });
     const next = await prepareJob({ jobText, fileName: 'next.yaml', baseDir: folder, cacheDirectory: folder });
     assert.deepEqual([...next.manifest.sets.train.ids], [...prepared.manifest.sets.train.ids]);

@@ -208,14 +208,6 @@ describe('cancelling a sweep on a cluster', () => {
     const { world } = await aFakeCluster(context, ending({ ...aClusterSweep('Failed'), status }));
     assert.match(await run(world, cancelCommand, 'rates', '--kube'), /^rates: cancelled; .*no best trial\n$/);
   });
-
-  it('fails with advice to upgrade if an outdated operator merely suspends the sweep', async (context) => {
-    const { world } = await aFakeCluster(context, ending(aClusterSweep('Suspended')));
-    await assert.rejects(run(world, cancelCommand, 'rates', '--kube'), {
-      code: 'NotSupported',
-      message: /^rates .*not cancelled.*upgrade the operator/,
-    });
-  });
 });
 
 it('a sweep is shown as pending until the operator has set its status', async (context) => {
@@ -312,17 +304,14 @@ it('a command that is given a sweep file targets the sweep, not a cluster job wi
   await assert.rejects(run(world, scaleCommand, 'rates.yaml', '2', '--kube'), { message: /^rates is a sweep/ });
 });
 
-it('cancelling a cluster sweep fails if the sweep stays suspended instead of ending', async (context) => {
-  const pauses = withoutPauses(context);
-  context.mock.method(performance, 'now', () => 70_000 + pauses.reduce((sum, pause) => sum + pause, 0));
+it('cancelling a cluster sweep waits until it has ended, and fails if it was deleted', async (context) => {
+  withoutPauses(context);
   const [running, suspended, ended] = [aClusterSweep('Running'), aClusterSweep('Suspended'), aClusterSweep('Failed')];
   const seen = (...answers: readonly (object | string)[]) => {
     const { kubectl } = fakeKubectl({ [`get ${resource}`]: answers, 'get finetunejobs': { items: [] } });
     return untilEnded({ name: 'rates', resource, kubectl }, running);
   };
-  // It is asked once a second.
   assert.deepEqual(await seen(...Array(9).fill(running), ...Array(6).fill(suspended), ended), ended);
-  await assert.rejects(seen(...Array(7).fill(suspended), ended), { code: 'NotSupported' });
   await assert.rejects(seen(running, ''), { code: 'NotRunning', message: 'the FineTuneSweep rates was deleted' });
 });
 

@@ -43,7 +43,7 @@ it('feature extraction returns each readable sample with its features, label and
     { features: Float32Array.of(-1), ref: { set: 'validation', index: 1, view: 0 }, label: 1, fold: 3 },
   ];
   const told: number[] = [];
-  const seen = await see(new Map(Object.entries({ v1: 3, t2: 2, t4: 1, x0: 1 })), {
+  const seen = await see(new Map(Object.entries({ v1: 3, t2: 2, t4: 1, y0: 1 })), {
     progress: (done) => told.push(done),
   });
   assert.deepEqual(told, [1]);

@@ -65,7 +65,7 @@ it('claimOutput rejects an unfinished run of the same job, and suggests --resume
 it('overwriting a run deletes its result files', async () => {
   await claimOutput(out, claim);
   // Trackers know by the uid what is theirs, and remove the rest themselves.
-  const { modelFolder, jobMark, blobs, tensorboard, mlflow, ...files } = resultFiles(out);
+  const { modelFolder, jobMark, blobs, tensorboard, mlflow, dataset, ...files } = resultFiles(out);
   for (const file of [...Object.values(files), ...ownSweepFiles(out)]) {
     await mkdir(path.dirname(file), { recursive: true });
     await writeFile(file, 'old');

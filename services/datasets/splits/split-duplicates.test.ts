@@ -47,7 +47,11 @@ test('deduplicating the splits moves no sample if no duplicate crosses a split b
   const plain = splitOf(samples, {});
   const together = samples.filter((_, i) => plain[i] === 'test').map(({ id }) => [id, 'same'] as const);
   assert.deepEqual(splitOf(samples, {}, new Map(together)), plain);
-  assert.deepEqual(splitOf(samples, {}, new Map(samples.map(({ id, label }) => [id, label]))), plain);
+});
+
+test('copies that are too many for one split are left out of validation and the test', () => {
+  const trained = splitOf(samples, {}).map((set) => (set === 'train' ? set : null));
+  assert.deepEqual(splitOf(samples, {}, new Map(samples.map(({ id, label }) => [id, label]))), trained);
 });
 
 test('identical texts in a CSV file are assigned to the same split by default', async (context) => {

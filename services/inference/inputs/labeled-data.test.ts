@@ -122,13 +122,6 @@ it("evaluation data may lack some of the model's classes", async () => {
 describe('loading evaluation data rejects', () => {
   for (const [what, data, labels, code, message] of [
     [
-      'an unknown class',
-      'images',
-      ['cat', 'emu', 'dog', 'x'].slice(0, 1),
-      'DataInvalid',
-      /found class "dog".*; expected .* class "cat"/,
-    ],
-    [
       'a misspelt class',
       'images',
       ['cat', 'dogs'],

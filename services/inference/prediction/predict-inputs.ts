@@ -135,7 +135,7 @@ function withPartNames(options: PredictOptions, cwd: string): PredictOptions {
 
 /** Everything besides the sample that determines a prediction and the files that are written with it. */
 function settingsOf(
-  { graph: _graph, weights: _weights, ...model }: TrainedModel,
+  { graph: _graph, weights: _weights, trainedSamplesFile: _file, maxBadSamples: _limit, ...model }: TrainedModel,
   { score, draw, masks }: PredictOptions,
 ): object {
   return { model, score, draw, masks };

@@ -10,6 +10,7 @@ import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { addLayer } from '@thaw/graph/infer.ts';
 import { kerasName } from '@thaw/graph/keras-name.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { storedFeaturesOf } from '@thaw/graph/stored-features.ts';
 import { matchWeights } from '@thaw/graph/weights/match-weights.ts';
 import { readGraph } from '@thaw/results/read-graph.ts';
 import { lastName } from '../keras/stored-layer.ts';
@@ -110,6 +111,7 @@ async function openTrainedSource(folder: string, what: string): Promise<ModelSou
     digest: digestOfModel(graph, weights),
     defaultCut: cut,
     origin: `the trained model ${what}`,
+    usualFeatures: storedFeaturesOf(trained),
     ...settings,
   };
 }
