@@ -1,11 +1,10 @@
 // The accuracy of linear probes that are trained on compact copies and tested on originals, versus probes that see only
-// originals. A third probe measures bilinear resizing. Thaw decodes the clips, and PyTorch computes their features.
+// originals. Thaw decodes the clips, and PyTorch computes their features.
 
 import { appendFile, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { defaultAugmentation } from '@thaw/job/rules/video-recipe.ts';
 import { videoOfClip } from '@thaw/tasks/modalities/clips/clips.ts';
-import { decodeClip } from '@thaw/tasks/modalities/clips/decode-clip.ts';
 import { openClipReader } from '@thaw/tasks/modalities/clips/open-reader.ts';
 import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
 import type { SampleCopies } from '@thaw/tasks/modalities/modality.ts';
@@ -13,7 +12,7 @@ import { videoPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, type Print, UsageError } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';
 
-export interface CopyAccuracyResult extends Record<'originals' | 'copies' | 'bilinear', number> {
+export interface CopyAccuracyResult extends Record<'originals' | 'copies', number> {
   readonly dataset: string;
   readonly clips: number;
 }
@@ -21,8 +20,6 @@ export interface CopyAccuracyResult extends Record<'originals' | 'copies' | 'bil
 const [frames, size] = [8, 112];
 const sampling = { frames, sampling: 'dense', segments: 1, framesPerSecond: 4 } as const;
 const settings = { ...sampling, height: size, width: size, resize: 'squash' } as ClipSettings;
-/** PyTorch resizes frames of this size bilinearly. */
-const largeSize = 3 * size;
 
 export async function benchCopyAccuracy({ datasets }: BenchmarkOptions, print: Print): Promise<CopyAccuracyResult[]> {
   if (!datasets) throw new UsageError('--datasets is required');
@@ -34,7 +31,7 @@ export async function benchCopyAccuracy({ datasets }: BenchmarkOptions, print: P
     const groups = files.map((file) => videoOfClip(file) ?? file);
     const scores = await inFolder(async (folder) => {
       for (const file of files) await appendClips(path.resolve(root, file), folder);
-      const options = { folder, labels, groups, frames, size, largeSize };
+      const options = { folder, labels, groups, frames, size };
       return runPeer<Omit<CopyAccuracyResult, 'dataset' | 'clips'>>(python, 'video/copy_accuracy.py', folder, options);
     });
     results.push({ dataset: path.basename(root), clips: files.length, ...scores });
@@ -49,7 +46,6 @@ async function appendClips(bytes: string, folder: string): Promise<void> {
   const clips = {
     originals: reader.read({ bytes }, null),
     copies: copies.make({ bytes }).then((copy) => copies.read(copy, null)),
-    bilinear: decodeClip(bytes, {}, { ...settings, height: largeSize, width: largeSize }),
   };
   await Promise.all(Object.entries(clips).map(async ([name, clip]) => appendFile(path.join(folder, name), await clip)));
 }

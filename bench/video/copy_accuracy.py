@@ -18,12 +18,12 @@ for layer in model.encoder.layer:
 
 
 @torch.inference_mode()
-def features(name, side):
-    clips = np.memmap(f'{options["folder"]}/{name}', mode='r').reshape(-1, frames, side, side, 3)
+def features(name):
+    clips = np.memmap(f'{options["folder"]}/{name}', mode='r').reshape(-1, frames, size, size, 3)
     pooled = []
     for start in range(0, len(clips), 4):
         x = torch.tensor(clips[start:start + 4]).flatten(0, 1).permute(0, 3, 1, 2) / 255
-        x = (torch.nn.functional.interpolate(x, size, mode='bilinear', antialias=True) - MEAN) / STD
+        x = (x - MEAN) / STD
         pooled.append(model(x.unflatten(0, (-1, frames)), skip_predictor=True).last_hidden_state.mean(1))
     return torch.cat(pooled).numpy()
 
@@ -36,6 +36,6 @@ def accuracy(trained, tested):
     return np.mean([probe.fit(trained[a], labels[a]).score(tested[b], labels[b]) for a, b in folds])
 
 
-originals, copies, bilinear = features('originals', size), features('copies', size), features('bilinear', options['largeSize'])
-scores = dict(originals=(originals, originals), copies=(copies, originals), bilinear=(bilinear, bilinear))
+originals, copies = features('originals'), features('copies')
+scores = dict(originals=(originals, originals), copies=(copies, originals))
 print(json.dumps({name: accuracy(*pair) for name, pair in scores.items()}))

@@ -46,5 +46,5 @@ export function copySizes({ job, plan: { samples } }: Pick<PreparedJob, 'job' | 
 }
 
 function formatOf({ model, data }: ResolvedJob): CopyFormat | null {
-  return copyFormat(model.preprocessing as ClipSettings, data.augment as readonly ClipAugmentation[]);
+  return copyFormat(model.preprocessing as ClipSettings, data.augment as readonly ClipAugmentation[], data.copyRecipe);
 }

@@ -48,11 +48,11 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
     `${Math.round(one.storedBytes / 1000)} kB`,
   ]),
   'copy-accuracy': each<CopyAccuracyResult>(
-    ['dataset', 'clips', 'originals', 'trained on copies', 'bilinear resizing'],
-    ({ dataset, clips, originals, copies, bilinear }) => [
+    ['dataset', 'clips', 'originals', 'trained on copies'],
+    ({ dataset, clips, originals, copies }) => [
       dataset,
       clips,
-      ...[originals, copies, bilinear].map((share) => `${(100 * share).toFixed(1)}%`),
+      ...[originals, copies].map((share) => `${(100 * share).toFixed(1)}%`),
     ],
   ),
   monitoring: monitoringTable,

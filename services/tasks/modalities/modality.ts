@@ -17,6 +17,7 @@ import type { Graph } from '@thaw/graph/graph.ts';
 import type { Ops } from '@thaw/graph/layers/layer-kind.ts';
 import type { z } from 'zod';
 import type { Word } from '../objectives/token-classification/decode-entities.ts';
+import type { CopyRecipe } from './clips/copies/copy-recipe.ts';
 import type { Framing } from './test-views.ts';
 import type { HeldOutQuestion } from './texts/held-out-questions.ts';
 
@@ -208,6 +209,7 @@ export interface ResolvedSamples<Settings = object, V = Variation> {
   readonly settings: Settings;
   /** Augmentations for the training set, in order. */
   readonly augment: readonly V[];
+  readonly copyRecipe?: CopyRecipe | undefined;
   /** Warnings for the user. */
   readonly warnings: readonly string[];
 }

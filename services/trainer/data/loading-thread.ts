@@ -13,6 +13,7 @@ const {
   task,
   settings,
   augment,
+  copyRecipe,
   manifest: serializedManifest,
   cacheDirectory,
   ...options
@@ -22,7 +23,7 @@ const post = (message: FromLoader, transfer: ArrayBuffer[] = []): void => parent
 const manifest = readManifest(serializedManifest);
 const lengths = cacheDirectory === undefined ? undefined : new DurationCache(cacheDirectory);
 const source = modalityOf(task)
-  .open({ settings, augment })
+  .open({ settings, augment, copyRecipe })
   .then((reader) => createRowSource({ ...options, manifest, reader, lengths, onBad: (bad) => post({ bad }) }));
 
 parentPort?.on('message', async ({ id, ...request }: Numbered<RowRequest>) => {

@@ -54,7 +54,10 @@ export async function startPreprocessor(options: PreprocessorOptions): Promise<P
   const uncached = { context, cacheDirectory, diskBytes: 0, memoryBytes: 0, log };
   const { requestDownloads } = await openSamples({ ...uncached, servedRoot: dataRoot, link });
 
-  const [modality, samples] = [modalityOf(job.task), { settings: job.model.preprocessing, augment: job.data.augment }];
+  const [modality, samples] = [
+    modalityOf(job.task),
+    { settings: job.model.preprocessing, augment: job.data.augment, copyRecipe: job.data.copyRecipe },
+  ];
   const { copies: format, rowBytes } = await modality.open(samples);
   invariant(format !== undefined, 'a job with preprocessing pods has compact copies');
   const { blocksAhead, ...threads } = loaderLayout({ modality, cores, blockSize, rowBytes: format.rowBytes });

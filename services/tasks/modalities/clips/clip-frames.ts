@@ -9,8 +9,13 @@ export type ClipFrames = FrameGeometry & ClipSampling & Pick<Sample, 'concealsDa
 
 /** The size and crop of the decoded frames. */
 export interface FrameGeometry extends ImageGeometry, ClipPart {
-  /** Set for an encoder's input: whole frames in planar YUV 4:2:0, in the video's own color space. Both sides must be even. */
-  readonly isYuv?: true;
+  /** Set for an encoder's input: whole frames in planar YUV, in the video's own color space. Both sides must be even. */
+  readonly yuv?: YuvLayout;
+}
+
+export interface YuvLayout {
+  readonly format: 'yuv420p' | 'yuv422p';
+  readonly chromaLocation: 'left' | 'center';
 }
 
 /** The temporal and spatial crop of a clip. The default is whole frames, centered in time. */

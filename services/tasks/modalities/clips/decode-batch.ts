@@ -93,7 +93,9 @@ export async function decodeClipBatch(
       ...seekOptions(first > 0 ? first : null, input),
     ]),
   );
-  const formats = [...groupBy(requests, ({ wanted }) => `${wanted.height} ${wanted.width} ${wanted.isYuv}`).values()];
+  const formats = [
+    ...groupBy(requests, ({ wanted }) => `${wanted.height} ${wanted.width} ${wanted.yuv?.format}`).values(),
+  ];
   const graph = filterGraph(inputs, requests, formats);
   const outputOptions = formats.flatMap(([first], i) => [
     ...['-map', `[clips${i}]`, '-fps_mode', 'passthrough'],
@@ -149,8 +151,8 @@ function filterGraph(inputs: SpanGroups, requests: readonly ClipRequest[], forma
 }
 
 /** Returns whether every pixel of a frame has the marker color. In YUV, any uniform brightness counts as the marker. */
-function mayBeMissing(frame: Buffer, { isYuv, height, width }: FrameGeometry): boolean {
-  if (isYuv) return frame.subarray(0, height * width).every((byte) => byte === frame[0]);
+function mayBeMissing(frame: Buffer, { yuv, height, width }: FrameGeometry): boolean {
+  if (yuv) return frame.subarray(0, height * width).every((byte) => byte === frame[0]);
   return frame.every((byte, i) => byte === 1 + (i % 3));
 }
 

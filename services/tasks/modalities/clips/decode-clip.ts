@@ -184,7 +184,7 @@ function pixelsOf({ output, stderr }: SpanFrames, wanted: ClipFrames, span: Clip
 function joined(parts: readonly ClipPixels[], wanted: ClipFrames): ClipPixels {
   const concat = (): Buffer => Buffer.concat(parts.map(({ pixels }) => pixels));
   const first = parts[0] as ClipPixels;
-  if (wanted.isYuv) return { ...first, pixels: concat() };
+  if (wanted.yuv) return { ...first, pixels: concat() };
   for (const { pixels, transfer } of parts) if (transfer !== null) hdrToSrgb(pixels, transfer);
   return { ...first, pixels: wanted.sampling ? concat() : loopToLength(concat(), wanted), transfer: null };
 }

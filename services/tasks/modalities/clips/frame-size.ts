@@ -8,14 +8,15 @@ const bicubic = 'flags=bicubic+accurate_rnd+bitexact';
 /** For frames that were resized before. A second bicubic pass would remove a tenth of their fine detail. */
 export const sharpScaling = 'param0=4:flags=lanczos+accurate_rnd+bitexact';
 /** Equal input and output settings leave YUV values as they are. RGB becomes full-range BT.601. */
-const yuvScaling = `${bicubic}:in_range=pc:out_range=pc:in_color_matrix=bt601:out_color_matrix=bt601:out_chroma_loc=left`;
+const yuvScaling = `${bicubic}:in_range=pc:out_range=pc:in_color_matrix=bt601:out_color_matrix=bt601`;
 
 export const frameResizing =
   'Frames are resized with antialiased bicubic interpolation (ffmpeg `scale` with `flags=bicubic`).';
 
 export function resizeFilters({ window, ...geometry }: FrameGeometry, scaling = bicubic): string[] {
-  const { height, width, resize, cropFraction = 1, crop } = geometry;
-  if (geometry.isYuv) return [`scale=${width}:${height}:${yuvScaling}`, 'format=yuv420p'];
+  const { height, width, resize, cropFraction = 1, crop, yuv } = geometry;
+  if (yuv)
+    return [`scale=${width}:${height}:${yuvScaling}:out_chroma_loc=${yuv.chromaLocation}`, `format=${yuv.format}`];
   if (window)
     return [
       cropFilter(window),
@@ -36,13 +37,13 @@ export function resizeFilters({ window, ...geometry }: FrameGeometry, scaling = 
   }
 }
 
-export function frameBytesOf({ height, width, isYuv }: FrameGeometry): number {
-  return height * width * (isYuv ? 1.5 : 3);
+export function frameBytesOf({ height, width, yuv }: FrameGeometry): number {
+  return height * width * { rgb24: 3, yuv420p: 1.5, yuv422p: 2 }[yuv?.format ?? 'rgb24'];
 }
 
 /** Returns the options that write raw frames. */
-export function pixelsOut({ isYuv }: Pick<FrameGeometry, 'isYuv'>, target = 'pipe:1'): string[] {
-  return ['-f', 'rawvideo', '-pix_fmt', isYuv ? 'yuv420p' : 'rgb24', target];
+export function pixelsOut({ yuv }: Pick<FrameGeometry, 'yuv'>, target = 'pipe:1'): string[] {
+  return ['-f', 'rawvideo', '-pix_fmt', yuv?.format ?? 'rgb24', target];
 }
 
 /** Returns options that offset the crop along the longer side. A frame scaled to more than `height` is portrait. */

@@ -32,7 +32,7 @@ const transfers = Object.keys(lightOf) as HdrTransfer[];
 
 /** Parses the transfer function of the output frames from ffmpeg's log. Returns null for SDR video. */
 export function hdrTransferOf(stderr: string): HdrTransfer | null {
-  const [stream = ''] = /^\[info\] +Stream #.*: Video: rawvideo .*, (rgb24|yuv420p)\(.*$/m.exec(stderr) ?? [];
+  const [stream = ''] = /^\[info\] +Stream #.*: Video: rawvideo .*, (rgb24|yuv42[02]p)\(.*$/m.exec(stderr) ?? [];
   return hdrTransferIn(stream);
 }
 

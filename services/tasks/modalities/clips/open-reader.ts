@@ -25,7 +25,7 @@ function durationOptions({ sampling }: ClipSampling): Pick<RowReader, 'secondsOf
 
 type ResolvedClips = Omit<ResolvedSamples<ClipSettings, ClipAugmentation>, 'warnings'>;
 
-export function openClipReader({ settings, augment }: ResolvedClips): RowReader {
+export function openClipReader({ settings, augment, copyRecipe }: ResolvedClips): RowReader {
   const { height, width, resize, cropFraction = 1, frames, framesPerSecond, sampling, segments } = settings;
   const timing = [frames, framesPerSecond, ...(sampling ? [sampling, segments] : [])];
   return {
@@ -34,7 +34,7 @@ export function openClipReader({ settings, augment }: ResolvedClips): RowReader 
     rowBytes: totalFrames(settings) * height * width * 3,
     ...readerOptions,
     ...durationOptions(settings),
-    copies: clipCopies(settings, augment),
+    copies: clipCopies(settings, augment, copyRecipe),
     async read({ bytes, timeRange: sampleRange, fileSeconds, framing, concealsDamage }, randomStream) {
       const timeRange = { ...sampleRange, fileSeconds };
       if (randomStream === null || augment.length === 0)

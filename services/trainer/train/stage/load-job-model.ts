@@ -47,11 +47,19 @@ export async function openJobLoader(
 ): Promise<Omit<LoadedModel, 'engine' | 'model'>> {
   const modality = modalityOf(job.task);
   const settings = job.model.preprocessing;
-  const reader = await modality.open({ settings, augment: job.data.augment });
-  const { augment } = job.data;
+  const { augment, copyRecipe } = job.data;
+  const reader = await modality.open({ settings, augment, copyRecipe });
   const reading = { ...samples, manifest, root: dataRoot, seed: job.train.seed, blockSize: blockSizeOf(graph) };
   const sizes = { rowBytes: reader.rowBytes, ...(reader.copies && { copies: reader.copies }) };
-  const pool = { ...reading, ...sizes, task: job.task, settings, augment, cacheDirectory: lengths?.cacheDirectory };
+  const pool = {
+    ...reading,
+    ...sizes,
+    task: job.task,
+    settings,
+    augment,
+    copyRecipe,
+    cacheDirectory: lengths?.cacheDirectory,
+  };
   if (job.trainers.gpus > 0) return { reader, ...gpuLoader(pool) };
   // Decoding a video takes several ffmpeg runs, which a blocked compute thread could not start.
   const rows = reader.opensFiles ? loaderPool({ ...pool, threads: 1 }) : createRowSource({ ...reading, reader });

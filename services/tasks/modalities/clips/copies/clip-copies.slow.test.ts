@@ -39,11 +39,11 @@ async function aVideo(name: string, filters: string, encoder = '-c:v libx264 -pr
 }
 
 /** Compares the mean absolute and the mean signed difference, in levels of 255. */
-function assertClose(found: Uint8Array, expected: Uint8Array): void {
+function assertClose(found: Uint8Array, expected: Uint8Array, errorMax = 2.5): void {
   const meanOf = (of: (difference: number) => number) =>
     expected.reduce((sum, byte, i) => sum + of((found[i] as number) - byte), 0) / expected.length;
   const [error, bias] = [meanOf(Math.abs), meanOf(Number)];
-  assert.ok(found.length === expected.length && error < 2.5 && Math.abs(bias) < 0.6, `${error}, bias ${bias}`);
+  assert.ok(found.length === expected.length && error < errorMax && Math.abs(bias) < 0.6, `${error}, bias ${bias}`);
 }
 
 const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex').slice(0, 16);
@@ -67,7 +67,7 @@ const large = await aVideo('large.mp4', 'fps=4,scale=1280:720,format=yuv420p');
 for (const [name, sample] of Object.entries(videos)) {
   test(`the copy of a ${name} video has the frames and colors of the original`, async () => {
     const { reader, copies, copyOf } = aReader();
-    assertClose(await copies.read(await copyOf(sample), null), await reader.read(sample, null));
+    assertClose(await copies.read(await copyOf(sample), null), await reader.read(sample, null), 1.6);
   });
 }
 

@@ -9,26 +9,28 @@ import { type ClipSettings, clipRules } from '../settings.ts';
 import { colorSpaceOf } from './color-space.ts';
 import { decodeCopy, encodeCopy } from './copy-codec.ts';
 import { type CopyFormat, copyFormat, middleFrames, shiftedFrames, storedSize } from './copy-layout.ts';
+import { type CopyRecipe, defaultCopyRecipe } from './copy-recipe.ts';
 
-/** Version of the copies' layout and encoding, for cache keys. */
-const copyRules = 'copies 1';
-
-export function clipCopies(settings: ClipSettings, augment: readonly ClipAugmentation[]): SampleCopies | undefined {
-  const format = copyFormat(settings, augment);
+export function clipCopies(
+  settings: ClipSettings,
+  augment: readonly ClipAugmentation[],
+  recipe = defaultCopyRecipe,
+): SampleCopies | undefined {
+  const format = copyFormat(settings, augment, recipe);
   if (!format) return undefined;
   return {
-    key: JSON.stringify([copyRules, clipRules, clipDecoder, format]),
+    key: JSON.stringify([recipe.name, clipRules, clipDecoder, format]),
     rowBytes: format.bytes,
-    make: (sample) => makeCopy(sample, format),
+    make: (sample) => makeCopy(sample, format, recipe),
     async read(copy, stream) {
-      if (stream === null) return decodeCopy(copy, settings);
-      const clip = await decodeCopy(copy, { ...settings, ...sampleClipCrop({ augment, stream }) });
+      if (stream === null) return decodeCopy(copy, settings, recipe);
+      const clip = await decodeCopy(copy, { ...settings, ...sampleClipCrop({ augment, stream }) }, recipe);
       return augmentedClip(clip, { settings, augment, stream });
     },
   };
 }
 
-async function makeCopy({ bytes, timeRange }: Sample, format: CopyFormat): Promise<Uint8Array> {
+async function makeCopy({ bytes, timeRange }: Sample, format: CopyFormat, recipe: CopyRecipe): Promise<Uint8Array> {
   const { video } = await clipDecoding.open(bytes);
   const end = format.hasShifts ? (timeRange?.end ?? (await clipDecoding.requireVideoSeconds(video))) : null;
   // Squashing does not depend on the aspect ratio, which takes an ffmpeg run to find.
@@ -39,7 +41,7 @@ async function makeCopy({ bytes, timeRange }: Sample, format: CopyFormat): Promi
   const decode = async (range: ClipTimeRange = {}, shiftedUntil?: number) => {
     const { sampling, grid } =
       shiftedUntil === undefined ? middleFrames(format.clip) : shiftedFrames(format.clip, shiftedUntil - start);
-    const stored = { ...storedSize(format, aspectRatio), ...sampling, resize: 'squash', isYuv: true } as const;
+    const stored = { ...storedSize(format, aspectRatio), ...sampling, resize: 'squash', yuv: recipe.yuv } as const;
     return { ...(await decodeFrames(bytes, range, stored)), grid, stored };
   };
   const decodeShifted = async (statedEnd: number) => {
@@ -56,5 +58,5 @@ async function makeCopy({ bytes, timeRange }: Sample, format: CopyFormat): Promi
   const decoding = typeof end === 'number' ? decodeShifted(end).catch(orMiddle) : decode(timeRange);
   const { pixels, stored, grid, stream, transfer } = await decoding;
   const header = { grid, aspectRatio, colors: colorSpaceOf(stream), transfer };
-  return encodeCopy({ header, pixels, stored, bytes: format.bytes });
+  return encodeCopy({ header, pixels, stored, bytes: format.bytes, recipe });
 }

@@ -1,6 +1,8 @@
 // A copy keeps its video's color space, and is converted to RGB in the same way. ffmpeg's conversions round differently,
 // so a common color space would make training frames up to two levels darker than those of inference. Pure.
 
+import type { YuvLayout } from '../clip-frames.ts';
+
 export interface ColorSpace {
   /** ffmpeg's names. */
   readonly matrix: string;
@@ -21,10 +23,13 @@ export function colorSpaceOf(stream: string): ColorSpace {
 }
 
 /** Returns filters that restore the source video's color metadata and chroma format. */
-export function colorFilters({ matrix, range, hasFullChroma }: ColorSpace): string[] {
+export function colorFilters({ matrix, range, hasFullChroma }: ColorSpace, { chromaLocation }: YuvLayout): string[] {
   const upsampling = [
     `scale=flags=bicubic+accurate_rnd+bitexact:out_range=${range}:out_color_matrix=${matrix}`,
     'format=yuv444p',
   ];
-  return [`setparams=colorspace=${matrix}:range=${range}`, ...(hasFullChroma ? upsampling : [])];
+  return [
+    `setparams=colorspace=${matrix}:range=${range}:chroma_location=${chromaLocation}`,
+    ...(hasFullChroma ? upsampling : []),
+  ];
 }

@@ -4,10 +4,11 @@ import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { DecodingShell } from '../../ffmpeg/decoding-shell.ts';
 import { colorSpaceOf } from './color-space.ts';
 import { decodeCopy, encodeCopy } from './copy-codec.ts';
+import { defaultCopyRecipe as recipe } from './copy-recipe.ts';
 
 const stored = { width: 48, height: 48, resize: 'squash', sampling: 'uniform', frames: 2, segments: 1 } as const;
 const header = { grid: { views: 1, hop: 0, stride: 1 }, aspectRatio: 1, colors: colorSpaceOf(''), transfer: null };
-const content = { header, stored, pixels: new Uint8Array(48 * 48 * 3).fill(100), bytes: 4096 };
+const content = { header, stored, pixels: new Uint8Array(48 * 48 * 4).fill(100), bytes: 4096, recipe };
 const copy = await encodeCopy(content);
 
 const outcomeOf = (work: Promise<unknown>): Promise<string> =>
@@ -18,7 +19,7 @@ const outcomeOf = (work: Promise<unknown>): Promise<string> =>
 
 for (const [verb, work] of [
   ['encodes', () => encodeCopy(content)],
-  ['decodes', () => decodeCopy(copy, stored)],
+  ['decodes', () => decodeCopy(copy, stored, recipe)],
 ] as const) {
   for (const [when, crashes, expected] of [
     ['one clip', (options: string) => /48[x:]48|w=48/.test(options), 'a bad sample'],

@@ -13,6 +13,7 @@ import { type HdrTransfer, hdrToSrgb } from '../hdr-to-srgb.ts';
 import { totalFrames } from '../sampling.ts';
 import { type ColorSpace, colorFilters, colorSpaceOf } from './color-space.ts';
 import { type ViewGrid, viewAt } from './copy-layout.ts';
+import { type CopyRecipe, defaultCopyRecipe } from './copy-recipe.ts';
 
 export interface CopyHeader {
   readonly grid: ViewGrid;
@@ -28,6 +29,7 @@ export interface CopyContent {
   readonly pixels: Uint8Array;
   readonly stored: ClipFrames;
   readonly bytes: number;
+  readonly recipe: CopyRecipe;
 }
 
 /** The nominal frame rate, which only scales the bit rate. */
@@ -36,8 +38,6 @@ const frameRate = 25;
 const bufferShare = 0.15;
 /** The rate control can overshoot on noise. Each attempt aims at a smaller share of the room. */
 const targetShares = [1, 0.8, 0.5, 0.2];
-/** A backbone's features react to faint texture in flat areas, which the preset would discard first. */
-const textureSettings = '8x8dct=1:aq-mode=1:aq-strength=1.4:dct-decimate=0:fast-pskip=0';
 
 /** Throws BadSample if the clip's content is at fault. */
 export async function encodeCopy(content: CopyContent): Promise<Uint8Array> {
@@ -80,17 +80,27 @@ function encodeAlone(content: CopyContent): Promise<Uint8Array> {
 /** Aims at `share` of each copy's room. A clip that does not fit gets null. */
 async function encodeClips(shell: DecodingShell, contents: readonly CopyContent[], share: number) {
   const inputs = await shell.setOwnInputs(contents.map(({ pixels }) => pixels));
-  const clips = contents.map(({ header, stored, bytes }) => {
+  const clips = contents.map(({ header, stored, bytes, recipe }) => {
     const copy = Buffer.alloc(bytes);
-    return { stored, copy, start: copy.write(`${JSON.stringify(header)}\n`) };
+    return { stored, recipe, copy, start: copy.write(`${JSON.stringify(header)}\n`) };
   });
   const output = await runOnCopies(shell, [
     ...['-y', '-filter_threads', '1'],
-    ...clips.flatMap(({ stored: { width, height } }, i) => [
-      ...['-f', 'rawvideo', '-s', `${width}x${height}`, '-r', String(frameRate), ...(inputs[i] as string[])],
+    ...clips.flatMap(({ stored: { width, height }, recipe: { yuv } }, i) => [
+      ...[
+        '-f',
+        'rawvideo',
+        '-pix_fmt',
+        yuv.format,
+        '-s',
+        `${width}x${height}`,
+        '-r',
+        String(frameRate),
+        ...(inputs[i] as string[]),
+      ],
     ]),
-    ...clips.flatMap(({ stored, copy, start }, i) => [
-      ...['-map', `${i}:v`, ...encoderOptions(stored, share * (copy.length - start)), outputTarget(i)],
+    ...clips.flatMap(({ stored, recipe, copy, start }, i) => [
+      ...['-map', `${i}:v`, ...encoderOptions(stored, share * (copy.length - start), recipe), outputTarget(i)],
     ]),
   ]);
   return Promise.all(
@@ -103,13 +113,13 @@ async function encodeClips(shell: DecodingShell, contents: readonly CopyContent[
   );
 }
 
-function encoderOptions(stored: ClipFrames, bytes: number): string[] {
+function encoderOptions(stored: ClipFrames, bytes: number, recipe: CopyRecipe): string[] {
   const kilobits = (8 * bytes) / 1000;
   const rate = Math.ceil(((1 - bufferShare) * kilobits * frameRate) / totalFrames(stored));
   const limits = `vbv-maxrate=${rate}:vbv-bufsize=${Math.ceil(bufferShare * kilobits)}`;
   return [
     ...[...bitexactOptions, '-c:v', 'libx264', '-preset', 'ultrafast', '-crf', '2'],
-    ...['-x264-params', `${limits}:${textureSettings}:keyint=infinite:cpu-independent=1`],
+    ...['-x264-params', `${limits}:${recipe.encoder}:keyint=infinite:cpu-independent=1`],
     // The SEI unit only lists the encoder's settings.
     ...['-bsf:v', 'filter_units=remove_types=6', '-f', 'h264'],
   ];
@@ -119,6 +129,7 @@ interface View {
   readonly header: CopyHeader;
   readonly stream: Uint8Array;
   readonly wanted: ClipFrames;
+  readonly recipe: CopyRecipe;
 }
 
 const batcher = new RequestBatcher<View, Buffer>(decodingShells, decodeViews, (waiting, shells) => {
@@ -131,18 +142,18 @@ const batcher = new RequestBatcher<View, Buffer>(decodingShells, decodeViews, (w
 });
 
 /** Returns a view as [frames, height, width, 3] RGB bytes. Throws BadSample if the clip's content is at fault. */
-export async function decodeCopy(copy: Uint8Array, wanted: ClipFrames): Promise<Uint8Array> {
-  const view = viewOf(copy, wanted);
+export async function decodeCopy(copy: Uint8Array, wanted: ClipFrames, recipe: CopyRecipe): Promise<Uint8Array> {
+  const view = viewOf(copy, wanted, recipe);
   const pixels = (await batcher.submit(view)) ?? (await blamingContent(() => decodeAlone(view)));
   if (view.header.transfer !== null) hdrToSrgb(pixels, view.header.transfer);
   return pixels;
 }
 
-function viewOf(copy: Uint8Array, wanted: ClipFrames): View {
+function viewOf(copy: Uint8Array, wanted: ClipFrames, recipe: CopyRecipe): View {
   const start = copy.indexOf(0x0a) + 1;
   const header = JSON.parse(new TextDecoder().decode(copy.subarray(0, start))) as CopyHeader;
   // H.264 allows any number of zeros after a frame.
-  return { header, stream: copy.subarray(start), wanted };
+  return { header, stream: copy.subarray(start), wanted, recipe };
 }
 
 function decodeAlone(view: View): Promise<Buffer> {
@@ -169,11 +180,11 @@ async function decodeViews(shell: DecodingShell, views: readonly View[]): Promis
   return clips;
 }
 
-function viewFilters({ header: { grid, aspectRatio, colors }, wanted }: View): string[] {
+function viewFilters({ header: { grid, aspectRatio, colors }, wanted, recipe }: View): string[] {
   const { first, last, period } = viewAt(grid, wanted.frames, wanted.moment);
   return [
     `select='between(mod(n,${period}),${first},${last})*not(mod(mod(n,${period})-${first},${grid.stride}))'`,
-    ...colorFilters(colors),
+    ...colorFilters(colors, recipe.yuv),
     `setdar=${aspectRatio}:max=10000`,
     ...resizeFilters(wanted, sharpScaling),
     'setsar=1',
@@ -210,8 +221,11 @@ async function blamingContent<T>(attempt: () => Promise<T>): Promise<T> {
 
 async function processControlClip(): Promise<void> {
   const stored = { width: 64, height: 64, resize: 'squash', sampling: 'uniform', frames: 2, segments: 1 } as const;
-  const grid = { views: 1, hop: 0, stride: 1 };
+  const [grid, recipe] = [{ views: 1, hop: 0, stride: 1 }, defaultCopyRecipe];
   const header = { grid, aspectRatio: 1, colors: colorSpaceOf(''), transfer: null };
-  const pixels = Uint8Array.from({ length: 1.5 * stored.width * stored.height * stored.frames }, (_, i) => i % 251);
-  await decodeAlone(viewOf(await encodeAlone({ header, pixels, stored, bytes: 2 ** 16 }), stored));
+  const pixels = Uint8Array.from(
+    { length: frameBytesOf({ ...stored, yuv: recipe.yuv }) * stored.frames },
+    (_, i) => i % 251,
+  );
+  await decodeAlone(viewOf(await encodeAlone({ header, pixels, stored, bytes: 2 ** 16, recipe }), stored, recipe));
 }

@@ -38,9 +38,9 @@ test("a copy's views are shifts of the plain clip within the video, in at most t
   fc.assert(property, { numRuns: 300 });
 });
 
-test('the copy of a 10 s video has 36 frames of 256 x 256 in 315 kB with the default augmentation', () => {
-  const format = copyFormat(settings, [{ kind: 'moment' }, { kind: 'crop', area: [0.7, 1], aspect: [0.85, 1.18] }]);
-  assert.deepEqual([format?.height, format?.width, format?.bytes], [256, 256, 315_392]);
+test('the copy of a 10 s video has 36 frames of 224 x 224 in 545 kB with the default augmentation', () => {
+  const format = copyFormat(settings, [{ kind: 'moment' }, { kind: 'crop', area: [0.85, 1], aspect: [0.85, 1.18] }]);
+  assert.deepEqual([format?.height, format?.width, format?.bytes], [224, 224, 544_768]);
   assert.equal(timesOf(shiftedFrames(dense, 10).sampling, 10).length, 36);
 });
 

@@ -4,11 +4,12 @@
 import type { ClipAugmentation } from '../augment-clip.ts';
 import { type ClipSampling, totalFrames } from '../sampling.ts';
 import type { ClipSettings } from '../settings.ts';
+import { type CopyRecipe, defaultCopyRecipe } from './copy-recipe.ts';
 
 /** Center sampling has no copies. */
 export type SegmentSampling = Exclude<ClipSampling, { readonly sampling?: undefined }>;
 
-/** Everything besides the video that determines a copy's bytes. */
+/** Everything besides the video and the recipe that determines a copy's bytes. */
 export interface CopyFormat extends Pick<ClipSettings, 'height' | 'width' | 'resize'> {
   readonly clip: SegmentSampling;
   /** Whether a copy has the frames for temporal crops. */
@@ -24,14 +25,19 @@ const [aspectRatioMax, wideFrameFactor] = [2, 1.5];
 const zoomMax = 2;
 const macroblock = 16;
 
-export function copyFormat(settings: ClipSettings, augment: readonly ClipAugmentation[]): CopyFormat | null {
+export function copyFormat(
+  settings: ClipSettings,
+  augment: readonly ClipAugmentation[],
+  recipe = defaultCopyRecipe,
+): CopyFormat | null {
   if (settings.sampling === undefined) return null;
   const { height, width, resize, cropFraction = 1, frames, segments } = settings;
   const [areaMin, areaMax] = augment.find((one) => one.kind === 'crop')?.area ?? [1, 1];
   // The average random crop is not upscaled, and neither is the center crop.
-  const zoom = Math.max(Math.sqrt(2 / (areaMin + areaMax)), resize === 'crop' ? 1 / cropFraction : 1);
-  const zoomed = (side: number): number => roundUp(side * Math.min(zoom, zoomMax), zoom > 1 ? macroblock : 2);
-  const frameBytes = frameBudget(height * width) * (resize === 'crop' ? wideFrameFactor : 1);
+  const wanted = Math.max(Math.sqrt(2 / (areaMin + areaMax)), resize === 'crop' ? 1 / cropFraction : 1);
+  const zoom = wanted < recipe.zoomMin ? 1 : Math.min(wanted, zoomMax);
+  const zoomed = (side: number): number => roundUp(side * zoom, zoom > 1 ? macroblock : 2);
+  const frameBytes = frameBudget(height * width, recipe) * (resize === 'crop' ? wideFrameFactor : 1);
   return {
     height: zoomed(height),
     width: zoomed(width),
@@ -45,10 +51,10 @@ export function copyFormat(settings: ClipSettings, augment: readonly ClipAugment
   };
 }
 
-/** Returns the bytes per frame. Smaller frames get the budget of 224 x 224, up to about one byte per pixel. */
-function frameBudget(pixels: number): number {
-  const [bytesPerSide, sideMin, headerBytes] = [44, 224, 256];
-  return Math.min(bytesPerSide * Math.max(sideMin, Math.sqrt(pixels)), pixels + headerBytes);
+/** Returns the bytes per frame. Smaller frames get the budget of 224 x 224, up to about the size of a raw frame. */
+function frameBudget(pixels: number, { bytesPerSide, bytesPerPixelMax }: CopyRecipe): number {
+  const [sideMin, headerBytes] = [224, 256];
+  return Math.min(bytesPerSide * Math.max(sideMin, Math.sqrt(pixels)), bytesPerPixelMax * pixels + headerBytes);
 }
 
 /** The size at which a copy stores whole frames of this display aspect ratio. */
