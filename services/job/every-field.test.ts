@@ -271,7 +271,7 @@ const flips: Readonly<Record<string, Flip>> = {
   'spec.train.schedule.stages[].batchNorm': flip('result', 'train'),
   'spec.train.schedule.stages[].optimizerState': flip('result', 'reset'),
   'spec.train.schedule.stages[].onEnter': flip('result', 'restoreBest'),
-  'spec.train.schedule.stages[].onWorse': flip('result', 'rollback'),
+  'spec.train.schedule.stages[].onWorse': flip('result', 'keep', stages),
   'spec.train.schedule.stages[].l2sp': flip('result', 0.1),
   'spec.train.schedule.stages[].microBatch': flip('result', 5),
   'spec.train.schedule.stages[].localSteps': flip('result', 8),

@@ -218,7 +218,7 @@ test("the default micro-batch is capped at the model's maximum, and an explicit 
 
 test("all settings of a training stage are preserved when the job's defaults are filled in", () => {
   const same = { name: 'a', curve: 'cosine', layerDecay: 0.8, batchNorm: 'adapt', optimizerState: 'reset' };
-  const more = { learningRate: 0.5, onWorse: 'rollback', l2sp: 0.25, microBatch: 6 };
+  const more = { learningRate: 0.5, l2sp: 0.25, microBatch: 6 };
   const stages = [{ ...same, ...more, trainable: ['head/**'], steps: 9, warmup: 2, ema: 0.9 }];
   const optimizer = { adam: undefined, momentum: { learningRate: 0.1, momentum: 0.7 } };
   assert.deepEqual(resolvedTinyJob({ spec: { train: { optimizer, schedule: { stages } } } }).stages, [
@@ -234,6 +234,19 @@ test("all settings of a training stage are preserved when the job's defaults are
       emaDecay: 0.9,
     },
   ]);
+});
+
+test('every stage after the first is rolled back if it is worse, unless it asks to be kept', () => {
+  const onWorseOf = (schedule: string) => {
+    const text = `task: imageClassification\nmodel: hf:a/b\ndata: c\ntrain: {schedule: ${schedule}}`;
+    return resolveStages(parseJobFile(text, 'job.yaml').job.spec, { blocks: 2 }).map(({ onWorse }) => onWorse);
+  };
+  const listed = ['name: a', 'name: b', 'name: c, onWorse: keep'].map((stage) => `{${stage}, trainable: ['**']}`);
+  assert.deepEqual(onWorseOf(`{stages: [${listed}]}`), [undefined, 'rollback', undefined]);
+  for (const preset of ['last-blocks', 'lp-ft', 'ulmfit', 'fastai', 'auto']) {
+    const [first, ...later] = onWorseOf(`{preset: ${preset}}`);
+    assert.deepEqual([first, new Set(later)], [undefined, new Set(['rollback'])]);
+  }
 });
 
 test('the default optimizer is Adam, with a learning rate of 0.001 unless the model recommends another', () => {

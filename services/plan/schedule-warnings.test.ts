@@ -6,7 +6,6 @@ import { prepareJob } from './prepare-job.ts';
 
 const baseDir = await temporaryFolder({ after });
 await writeTinyJob(baseDir, { images: { perClass: 10 } });
-const all = { trainable: ['**'] };
 const adapters = { adapters: { rank: 2 } };
 
 for (const [stages, expected, model = {}] of [
@@ -22,7 +21,6 @@ for (const [stages, expected, model = {}] of [
   [[{ warmup: 6, curve: 'cosine' }], /cosine curve never starts/],
   [[{ advanceOn: { metric: 'loss', patience: 2 } }], /patience of 2 never/],
   [[{ advanceOn: { metric: 'loss', minEpochs: 3 } }], /minEpochs \(3\)/],
-  [[{ ...all, onWorse: 'rollback' }], /onWorse: rollback has no effect/],
   [[{ layerDecay: 0.5 }], /layerDecay has no effect/],
 ] as const) {
   it(`the warnings about the stages ${JSON.stringify(stages)} match ${expected}`, async () => {

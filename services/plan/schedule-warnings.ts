@@ -16,7 +16,7 @@ export function scheduleWarnings(parsed: ParsedJob, model: TrainableModel, stage
   if (!parsed.job.spec.train.schedule?.stages) return [];
   const ofStages = stages.flatMap((stage, index) => {
     const written = valueAt(parsed.given, ['spec', 'train', 'schedule', 'stages', index]);
-    const problems = [...lengthProblems(stage, written), ...idleSettings(stage, index)];
+    const problems = [...lengthProblems(stage, written), ...idleSettings(stage)];
     return problems.map((problem) => `stage "${stage.stage.name}" ${problem}`);
   });
   return [...headWarnings(model, stages), ...adapterWarnings(model, stages), ...ofStages];
@@ -83,11 +83,10 @@ function lengthProblems({ stage: { warmupSteps, curve, advanceOn }, plan }: Prep
 }
 
 /** The settings that have nothing to act on. */
-function idleSettings({ stage, layers, statistics }: PreparedStage, index: number): string[] {
+function idleSettings({ stage, layers, statistics }: PreparedStage): string[] {
   const isHeadOnly = layers.every((path) => path.startsWith('head/'));
   const hasStatistics = statistics.moved.length + statistics.adapted.length > 0;
   const found = [
-    index === 0 && stage.onWorse && 'has no earlier stage to return to, so onWorse: rollback',
     isHeadOnly && stage.layerDecay < 1 && 'trains only the head, so layerDecay',
     !hasStatistics &&
       stage.batchNorm !== 'frozen' &&

@@ -68,7 +68,6 @@ it('500 clips with the size factor get the plan of 250,000', async () => {
     [
       ['head', true, undefined, undefined],
       ['lora', true, true, 14],
-      ['full-head', true, undefined, undefined],
     ],
   );
   assert.equal(data.shards, 128);

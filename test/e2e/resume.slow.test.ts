@@ -114,7 +114,8 @@ describe('a resumed run', { skip: await skipWithoutEngine() }, () => {
 
   it('exports the best epoch so far with --finish, without further training', async () => {
     const half = path.join(folder, 'half');
-    const thaw = await start('job.yaml', '--out', half, '--set', 'train.schedule.stages[1].epochs=100000');
+    const set = ['epochs=100000', 'onWorse=keep'].flatMap((field) => ['--set', `train.schedule.stages[1].${field}`]);
+    const thaw = await start('job.yaml', '--out', half, ...set);
     await until(thaw, () => eventsOf(thaw.stdout()).find(isInLaterStage));
     thaw.kill('SIGINT');
     assert.match((await thaw.ended).said, /--finish .*best epoch/);

@@ -106,8 +106,9 @@ async function trainedStages({ job, graph, weights, manifest, dataRoot, plan }: 
     await trainEpoch({ ...work, data: epochData(work), ...unitGradients(runtime) });
     return movesOf(graph.layers, model.readWeights([...source.keys()]));
   };
-  // The first epoch of every stage is its best one.
-  const play = new JobDriver(aPlan({ shards: shards.length, replicas: 1, stages: plan.stages })).gather(1);
+  // The first epoch of every stage is its best one. No stage is rolled back.
+  const kept = plan.stages.map(({ onWorse: _, ...stage }) => stage);
+  const play = new JobDriver(aPlan({ shards: shards.length, replicas: 1, stages: kept })).gather(1);
   for (; play.kind() !== 'finish'; play.reportAll([9, 8, 7, 6, 5, 4, 3, 2])) {
     if (play.kind() === 'rankBlocks') answerRanked(play, graph);
     if (play.kind() !== 'train') continue;

@@ -14,12 +14,8 @@ function stagesOf(clips: number, classes: number, ...set: string[]) {
 }
 
 for (const [clips, classes, field, limit] of [
-  [230_000, 400, 'task=videoClassification', { train: 20_000, validation: 4000 }],
-  [230_000, 700, 'task=videoClassification', { train: 35_000, validation: 7000 }],
-  [40_000, 10, 'task=videoTagging', { train: 20_000, validation: 4000 }],
-  [39_999, 10, 'task=videoClassification', undefined],
-  [60_000, 700, 'task=videoClassification', undefined],
-  [230_000, 400, 'task=imageClassification', undefined],
+  [230_000, 400, 'task=videoClassification', undefined],
+  [230_000, 400, 'train.schedule.headSamples=20000', { train: 20_000, validation: 4000 }],
   [2100, 10, 'train.schedule.headSamples=700', { train: 700, validation: 1000 }],
   [230_000, 400, 'train.schedule.headSamples=230000', undefined],
 ] as const) {
@@ -34,17 +30,31 @@ for (const [clips, classes, field, limit] of [
 }
 
 it('the head stage is that of a dataset of its size, and the fallback has the rate of the whole dataset', () => {
-  const [bounded, , fallback] = stagesOf(80_000, 10, 'data.shards=8');
-  const [[small], [whole]] = [
-    stagesOf(20_000, 10, 'data.shards=8'),
-    stagesOf(80_000, 10, 'data.shards=8', 'train.schedule.headSamples=80000'),
-  ];
+  const [bounded, , fallback] = stagesOf(39_000, 10, 'data.shards=8', 'train.schedule.headSamples=20000');
+  const [[small], [whole]] = [stagesOf(20_000, 10, 'data.shards=8'), stagesOf(39_000, 10, 'data.shards=8')];
   assert.deepEqual(bounded, { ...small, sampleLimit: bounded?.sampleLimit });
   assert.deepEqual(
     [fallback?.sampleLimit, fallback?.skipsAdapters, fallback?.onEnter],
     [undefined, true, 'restoreBest'],
   );
   assert.ok(Math.abs(Number(fallback?.learningRate) / Number(whole?.learningRate) - 1) < 0.05);
+});
+
+for (const [clips, epochs] of [
+  [48_000, 8],
+  [230_000, 4],
+] as const) {
+  it(`LoRA on ${clips} clips starts from the head of linear-probe, which trains for ${epochs} epochs`, () => {
+    const [[head], [probe]] = [stagesOf(clips, 40), stagesOf(clips, 40, 'train.schedule.preset=linear-probe')];
+    assert.deepEqual([head?.length, head?.curve, head?.advanceOn], [{ kind: 'epochs', epochs }, 'cosine', null]);
+    assert.deepEqual(head, { ...probe, views: 'plain', skipsAdapters: true });
+  });
+}
+
+it("a long head stage starts at three times the default rate, unless it is the job file's", () => {
+  const rateOf = (...set: string[]) => stagesOf(48_000, 40, 'data.shards=8', ...set)[0]?.learningRate;
+  const attentive = ['train.schedule.preset=linear-probe', 'model.head=[{attentivePooling: {heads: 4}}]'];
+  assert.deepEqual([rateOf(...attentive), rateOf(...attentive, 'lr=0.002')], [0.003, 0.002]);
 });
 
 it("the LoRA stage's metric stays the job's", () => {

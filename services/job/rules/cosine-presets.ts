@@ -11,7 +11,7 @@ import { headLayers } from './stage-draft.ts';
 
 type StageInput = z.input<typeof stageSchema>;
 
-export interface StagePlan extends Pick<StageInput, 'name' | 'trainable' | 'batchNorm' | 'onEnter' | 'onWorse'> {
+export interface StagePlan extends Pick<StageInput, 'name' | 'trainable' | 'batchNorm' | 'onEnter'> {
   /** The peak learning rate, as a multiple of the optimizer's. */
   readonly rateFactor: number;
   /** The stage has as many epochs as give this number of steps, within `epochRange`. */
@@ -30,7 +30,6 @@ export const unfreezing = (name: string, layers: string, rateFactor: number): St
   wantedSteps: 300,
   epochRange: [5, 10],
   onEnter: 'restoreBest',
-  onWorse: 'rollback',
 });
 
 /** The presets that start with a new, batch-normalized head on a frozen backbone. */
@@ -83,7 +82,6 @@ export function cosineSchedule(spec: JobSpec, presets: Presets, trainSamples: nu
             epochs,
             curve: 'cosine',
             onEnter: 'restoreBest',
-            onWorse: 'rollback',
           },
         ];
       },

@@ -47,7 +47,6 @@ export function fineTuningStage(facts: ScheduleFacts, layers: NamedValues): Stag
     warmupSteps: halfEpochWarmup(facts.stepsPerEpoch),
     curve: 'cosine',
     onEnter: 'restoreBest',
-    onWorse: 'rollback',
   });
   return atScale(stage, facts);
 }
@@ -72,7 +71,7 @@ export const fineTuningRules = {
   classifier: {
     name: 'fine-tuning-stage',
     when: 'image or text classification with `last-blocks` or `lp-ft` has 2,000 training samples or more',
-    sets: 'one cosine stage of 3 to 5 epochs after the probe, with rollback',
+    sets: 'one cosine stage of 3 to 5 epochs after the probe',
     why: 'That much data improves the backbone in a few epochs.',
   },
   ner: {

@@ -5,6 +5,7 @@ import { includesWarmup } from '@thaw/schedule/learning-rate.ts';
 import { labelRulesOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { baseShards } from '../schema/data.ts';
 import { defaultEpochs, defaultPreset } from '../schema/train.ts';
+import { hasClips } from './input-rules.ts';
 import { atScale } from './large-dataset.ts';
 import { probeLearningRate, trainsHeadFirst } from './linear-probe.ts';
 import type { RuleText } from './rule.ts';
@@ -23,6 +24,9 @@ import {
 /** Default maximum epochs of a stage that stops early. */
 export const stageEpochs = 20;
 
+/** A head on this many clips trains until it has seen `clips`. */
+const longHead = { clipsMin: 40_000, clips: 400_000, epochsMin: 4, rateFactor: 3 };
+
 /** A stage with the preset's own values, and those of other rules. */
 export function presetStage(facts: ScheduleFacts, values: NamedValues, ...others: readonly RuleValues[]): StageDraft {
   return atScale(withValues(newStage(facts, presetRules.preset, values), facts, ...others), facts);
@@ -34,6 +38,14 @@ export function headStage(facts: ScheduleFacts, epochsMax = stageEpochs): StageD
   const head = { name: 'head', select: [headLayers] };
   if (!trainsHeadFirst(spec) || objectiveOf(spec.task).plateau)
     return presetStage(facts, { ...head, ...untilPlateau(facts, epochsMax) });
+  const probeRate: RuleValues = !!probeWidth &&
+    !isRateSet && [presetRules.probeRate, { learningRate: probeLearningRate(probeWidth, stepsPerEpoch) }];
+  if (hasClips(spec) && facts.trainSamples >= longHead.clipsMin && epochs === undefined) {
+    const length = inEpochs(Math.max(longHead.epochsMin, Math.round(longHead.clips / facts.trainSamples)));
+    const rate = probeWidth ? probeLearningRate(probeWidth, stepsPerEpoch) : facts.learningRate;
+    const peak = !isRateSet && { learningRate: Number((longHead.rateFactor * rate).toPrecision(2)) };
+    return presetStage(facts, head, probeRate, [presetRules.longHead, { length, curve: 'cosine', ...peak }]);
+  }
   const epochsFor = (steps: number): number => Math.min(10, Math.ceil(steps / stepsPerEpoch));
   const advanceOn = stopOn({
     metric: 'loss',
@@ -45,8 +57,7 @@ export function headStage(facts: ScheduleFacts, epochsMax = stageEpochs): StageD
     facts,
     head,
     [presetRules.headPatience, { length: inEpochs(epochs ?? defaultEpochs), advanceOn }],
-    !!probeWidth &&
-      !isRateSet && [presetRules.probeRate, { learningRate: probeLearningRate(probeWidth, stepsPerEpoch) }],
+    probeRate,
   );
 }
 
@@ -129,6 +140,12 @@ export const presetRules = {
     when: '`head-first` applies, or the preset is `lp-lora`',
     sets: 'a head stage that ends after 60 steps, and 3 to 10 epochs, without a lower loss',
     why: 'Short epochs show no trend.',
+  },
+  longHead: {
+    name: 'long-head',
+    when: 'a head stage has 40,000 training clips or more',
+    sets: "4 to 10 epochs with cosine decay from three times the default rate, instead of early stopping",
+    why: 'A decaying rate converges in fewer epochs, during which all GPUs but one are idle.',
   },
   probeRate: {
     name: 'probe-rate',

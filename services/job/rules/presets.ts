@@ -53,7 +53,6 @@ function lastBlocks(facts: ScheduleFacts): StageDraft[] {
       name,
       ...afterHead(facts),
       ...(learnsClasses && { advanceOn: stopOn({ metric: 'loss', patience: 3, minDelta: 0.005 }) }),
-      onWorse: 'rollback',
     }),
   );
   return [...head, ...unfrozen];

@@ -55,6 +55,15 @@ export function withValues(draft: StageDraft, { spec }: ScheduleFacts, ...all: r
   return { stage, effects: trace };
 }
 
+/** For a stage that has no earlier one to be compared with. */
+export function withoutRollback({ stage: { onWorse: _, ...stage }, effects }: StageDraft): StageDraft {
+  const without = ({ changed, ...effect }: RuleEffect) => ({
+    ...effect,
+    changed: changed.filter((path) => path !== 'onWorse'),
+  });
+  return { stage, effects: effects.map(without) };
+}
+
 export function inEpochs(epochs: number): ResolvedStage['length'] {
   return { kind: 'epochs', epochs };
 }
@@ -94,7 +103,7 @@ export function resolveStage(given: z.input<typeof stageSchema>, facts: Schedule
     batchNorm: stage.batchNorm,
     optimizerState: stage.optimizerState,
     onEnter: stage.onEnter,
-    ...(stage.onWorse === 'rollback' && { onWorse: stage.onWorse }),
+    ...(stage.onWorse !== 'keep' && { onWorse: 'rollback' }),
     l2sp: stage.l2sp,
     microBatch: stage.microBatch ?? facts.microBatch,
     // A decay of 0 is equivalent to no EMA.

@@ -10,7 +10,7 @@ import { hasVideoLora, loraRules } from './lora-preset.ts';
 import { presetRules } from './preset-stages.ts';
 import { presets } from './presets.ts';
 import type { RuleEffect, RuleText } from './rule.ts';
-import { resolveStage, type ScheduleFacts, type StageDraft } from './stage-draft.ts';
+import { resolveStage, type ScheduleFacts, type StageDraft, withoutRollback } from './stage-draft.ts';
 import { subsetValidation, withSubsetValidation } from './subset-validation.ts';
 import { videoLoraStage, videoStages } from './video-recipe.ts';
 
@@ -25,7 +25,9 @@ export const stageRules: readonly RuleText[] = [
 ];
 
 export function stagesOf(facts: ScheduleFacts): readonly ResolvedStage[] {
-  const drafts = draftsOf(facts).map((draft, index) => (index > 0 ? withSubsetValidation(draft, facts) : draft));
+  const drafts = draftsOf(facts).map((draft, index) =>
+    index > 0 ? withSubsetValidation(draft, facts) : withoutRollback(draft),
+  );
   facts.trace?.push(...stageRules.flatMap((rule) => effectOf(rule, drafts)));
   return drafts.map(({ stage }) => atActualSize(stage));
 }

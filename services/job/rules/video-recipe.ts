@@ -8,7 +8,7 @@
 //    10,000   a search that prefers deep cuts
 //    20,000   224 pixels for V-JEPA 2 (input-rules.ts), and more shards, which double again at 80,000 and 320,000
 //             (batch-rules.ts). The LoRA stage gets overlapped steps (overlapped-steps.ts), or else local steps.
-//    40,000   a head stage on a part of the clips, and the fallback stage `full-head` (bounded-head.ts)
+//    40,000   a head stage of fixed length (preset-stages.ts)
 //    48,000   validation within the LoRA epochs (subset-validation.ts)
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -44,7 +44,7 @@ import { overlappedRateFactor, overlapsSteps, undividedShards } from './overlapp
 import { headStage } from './preset-stages.ts';
 import { applyChange, type RuleContext, type RuleText } from './rule.ts';
 import type { ScheduleFacts, StageDraft } from './stage-draft.ts';
-import { defaultLearningRate, inEpochs, newStage, usesSgd, withValues } from './stage-draft.ts';
+import { defaultLearningRate, inEpochs, newStage, usesSgd, withoutRollback, withValues } from './stage-draft.ts';
 
 /** The job file, and the choices that it has no fields for. */
 export type Recipe = JobSpec & Pick<JobFacts, 'search'> & Pick<ResolvedSamples, 'augment'>;
@@ -120,7 +120,7 @@ export function videoStages(facts: ScheduleFacts): StageDraft[] {
     onEnter: 'restoreBest',
     isFallback: true,
   });
-  return [withValues(head, facts, [boundedHead, { sampleLimit }]), lora, fullHead];
+  return [withValues(head, facts, [boundedHead, { sampleLimit }]), lora, withoutRollback(fullHead)];
 }
 
 /** The job file's epochs and learning rate are those of the LoRA stage, except for an SGD rate, which has no default. */

@@ -66,7 +66,6 @@ test('omitted fields of a training stage get defaults, such as no warmup and a c
     batchNorm: 'frozen',
     optimizerState: 'keep',
     onEnter: 'continue',
-    onWorse: 'keep',
     l2sp: 0,
   });
 });

@@ -94,8 +94,10 @@ export const stageSchema = z
       .describe("Whether the stage starts from the previous stage's final weights or from its best weights."),
     onWorse: z
       .enum(['keep', 'rollback'])
-      .default('keep')
-      .describe("Whether to keep or undo the stage if its best epoch is worse than the previous stage's."),
+      .optional()
+      .describe(
+        "Whether to keep or undo the stage if its best epoch is worse than the previous stage's. Default: rollback.",
+      ),
     l2sp: notNegative('L2-SP regularization toward the pretrained weights w₀: the α in α/2·‖w−w₀‖².').default(0),
     microBatch: z.int().min(2).max(4096).optional().describe('Overrides train.microBatch for this stage.'),
     localSteps: z.int().min(1).max(localStepsMax).optional().describe('Overrides train.localSteps for this stage.'),

@@ -94,8 +94,8 @@ export const scheduleSchema = z
       'Maximum epochs per stage of the preset or the default schedule. In a video job with lp-lora, it applies only to the LoRA stage, as does the learning rate of an optimizer other than SGD.',
     ).optional(),
     headSamples: count(
-      'Video jobs with preset: lp-lora only: the maximum number of training clips of the head stage. Default: 20,000, ' +
-        'or 50 per class if that is more, in a dataset with at least twice as many.',
+      'Video jobs with preset: lp-lora only: the maximum number of training clips of the head stage. The gain ' +
+        'of the LoRA stage then includes that of the other clips. Default: all.',
     ).optional(),
     validationInterval: count(
       'Video jobs with preset: lp-lora only: the number of training clips between two validations within a LoRA epoch. ' +

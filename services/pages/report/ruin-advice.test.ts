@@ -42,15 +42,15 @@ it('a repaired or slight drop is no ruin', () => {
     assert.doesNotMatch(advice(accuracies)?.reason ?? '', /ruined/);
 });
 
-it('the advice for a preset names the rate that was used last, and the rollback', () => {
+it('the advice for a preset names the rate that was used last', () => {
   const found = advice([1, 0.5], { hasPreset: true, last: { restarts: [{ nextLearningRate: 0.005 }] } });
-  assert.match(found?.reason ?? '', /learning rate of 0\.005.*rollback/);
+  assert.match(found?.reason ?? '', /learning rate of 0\.005.*lower the learning rate/);
   assert.equal(found?.set, undefined);
 });
 
 it('a ruin that was rolled back, or that of an only stage, gets a lower rate instead of more epochs', () => {
   assert.deepEqual(advice([0.9, 0.5], { last: { rolledBack: {} } })?.set, remedy.slice(0, 1));
   const only = advice([0.5], { concerns: failed });
-  assert.match(only?.reason ?? '', /learning rate of 0\.02.*rollback/);
+  assert.match(only?.reason ?? '', /learning rate of 0\.02.*after a head stage/);
   assert.equal(only?.set, undefined);
 });

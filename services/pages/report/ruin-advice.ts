@@ -19,7 +19,7 @@ export function ruinAdvice(job: ResolvedJob, reports: readonly StageReport[], ha
     const drop = dropText(before, resultOf(report));
     if (!stage || !drop || !dropText(before, resultOf(kept.at(-1)))) continue;
     const found = `stage "${report.name}" ruined the model at a learning rate of ${usedRate(stage, report)}: ${drop}`;
-    if (hasPreset) return { reason: `${found}; lower the learning rate, or list stages with onWorse: rollback` };
+    if (hasPreset) return { reason: `${found}; lower the learning rate` };
     return {
       reason: `${found}; lower its learning rate, and roll it back if it still does harm`,
       set: [lowerRateSetting(stage, report, index), `train.schedule.stages[${index}].onWorse=rollback`],
@@ -50,7 +50,7 @@ export function highRateAdvice(stage: ResolvedStage, report: StageReport): Advic
   const unfreezes = stage.select.some((pattern) => !pattern.startsWith('head/'));
   if (!unfreezes || !isAdaptive(stage) || rate < ruinousRate) return null;
   const found = `stage "${report.name}" has probably ruined the pretrained layers at a learning rate of ${rate}`;
-  return { reason: `${found}; try ${lowerRate(stage, report)}, after a head stage and with onWorse: rollback` };
+  return { reason: `${found}; try ${lowerRate(stage, report)}, after a head stage` };
 }
 
 /** The peak learning rate of a stage's last attempt. */

@@ -21,13 +21,15 @@ export const outcomes = {
   kept: { clips: 640, learningRate: 1e-5, metric: 'loss', epochs: 2, stages: ['head 0 false', 'lora 0 false'] },
   // The checks of the loss need five steps in an epoch.
   restarted: { clips: 1280, learningRate: 0.003, metric: 'loss', epochs: 1, stages: ['head 0 false', 'lora 1 false'] },
-  'rolled back': {
+  'rolled back': { clips: 640, learningRate: 1e-12, epochs: 1, stages: ['head 0 false', 'lora 0 true'] },
+  // Only a head on a part of the clips is followed by a fallback stage.
+  diverged: {
     clips: 640,
-    learningRate: 1e-12,
+    learningRate: 1e8,
     epochs: 1,
-    stages: ['head 0 false', 'lora 0 true', 'full-head 0 false'],
+    headSamples: 20_000,
+    stages: ['head 0 false', 'lora 2 true', 'full-head 0 false'],
   },
-  diverged: { clips: 640, learningRate: 1e8, epochs: 1, stages: ['head 0 false', 'lora 2 true', 'full-head 0 false'] },
 } as const;
 
 /** A run that is interrupted is also finished early, in a copy of its folder. */
@@ -64,7 +66,14 @@ export async function testOutcome(outcome: Outcome, chosen: readonly (typeof dis
 }
 
 async function writeJob(cwd: string, outcome: Outcome): Promise<void> {
-  const { clips, learningRate, epochs, stages: _, ...output } = outcomes[outcome];
+  const {
+    clips,
+    learningRate,
+    epochs,
+    headSamples,
+    stages: _,
+    ...output
+  } = { headSamples: undefined, ...outcomes[outcome] };
   await Promise.all([
     writeMovingDigits(path.join(cwd, 'clips'), 'train', clips),
     writeClipModelWithPatch(path.join(cwd, 'model'), 2),
@@ -73,7 +82,10 @@ async function writeJob(cwd: string, outcome: Outcome): Promise<void> {
     task: 'videoClassification',
     model: { source: 'file:model', input: { size: 32, frames: 4 } },
     data: 'clips',
-    train: { optimizer: { adam: { learningRate } }, schedule: { epochs } },
+    train: {
+      optimizer: { adam: { learningRate } },
+      schedule: { epochs, ...(headSamples && { preset: 'lp-lora', headSamples }) },
+    },
     output,
   };
   await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(job));
