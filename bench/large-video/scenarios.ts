@@ -77,12 +77,15 @@ export async function withBucket<T>(setup: Setup, work: (bucket: SimulatedBucket
   return work(bucket).finally(() => bucket.close());
 }
 
-/** The videos are tiny, so that two cores decode them about as fast as a GPU node decodes real ones. */
+/**
+ * The videos are tiny, so that two cores decode them about as fast as a GPU node decodes real ones. They differ only in
+ * brightness, like takes from one camera, so their few copies are not left out as near-duplicates.
+ */
 export async function tinyVideos(folder: string, count: number, seconds = 3): Promise<Buffer[]> {
   const videos: Buffer[] = [];
   for (let i = 0; i < count; i++) {
     const file = path.join(folder, 'clip.mp4');
-    const source = `testsrc2=s=128x112:r=4:d=${seconds},hue=h=${(360 * i) / count}`;
+    const source = `testsrc2=s=128x112:r=4:d=${seconds},hue=s=0,lutyuv=y=val/2+${16 + Math.round((96 * i) / count)}`;
     await ffmpeg(['-y', '-f', 'lavfi', '-i', source, '-pix_fmt', 'yuv420p', '-movflags', '+faststart', file]);
     videos.push(await readFile(file));
   }

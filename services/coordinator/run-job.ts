@@ -249,7 +249,7 @@ async function coordinate({
   options.started({ cancel, stop: stopOrCancel });
   // A trial that is paused to be compared has no report yet.
   const duplicateSearch =
-    prepared.plan.pause || prepared.plan.lacksSamples
+    prepared.plan.pause || prepared.plan.lacksSamples || prepared.job.data.nearDuplicates
       ? null
       : searchInBackground({
           ...prepared,

@@ -12,7 +12,7 @@ test("optional settings, such as calibration, are left out of a job's hash unles
     apiVersion: 'thaw.dev/v1alpha1',
     task: 'imageClassification',
     model: { preprocessing, cut, head },
-    data: { split, shards: 8, augment: [], views: 1, maxBadSamples: 0.05 },
+    data: { split, shards: 8, augment: [], views: 1, nearDuplicates: 'copies', maxBadSamples: 0.05 },
     train: plain.train,
     stages: plain.stages,
     threads: 3,

@@ -5,6 +5,7 @@ import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { bytesOfQuantity } from '@thaw/common/text/byte-quantity.ts';
 import { type Optimizer, type ResolvedStage, regularStages } from '@thaw/schedule/resolved-stage.ts';
+import { defaultCopyRecipe } from '@thaw/tasks/modalities/clips/copies/copy-recipe.ts';
 import { type TestViews, viewCount } from '@thaw/tasks/modalities/test-views.ts';
 import { resolveClassWeights, trainingClasses } from '@thaw/tasks/objectives/classification/class-weights.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
@@ -16,6 +17,7 @@ import { resolveLoss, resolveModel } from './resolve-model.ts';
 import type { HashSplit, ResolvedData, ResolvedJob, ResolvedRetention, ResolvedSplit } from './resolved-job.ts';
 import { batchOf } from './rules/batch-rules.ts';
 import { withHeadSamples } from './rules/bounded-head.ts';
+import { hasClips } from './rules/input-rules.ts';
 import { probeWidthOf } from './rules/linear-probe.ts';
 import { hasLoraPreset } from './rules/lora-preset.ts';
 import type { ScheduleFacts } from './rules/stage-draft.ts';
@@ -114,8 +116,18 @@ function resolveData(spec: JobSpec, { format, samples }: JobFacts, shards: numbe
     augment: samples.augment,
     views: data.views ?? (data.augment?.length && !hasLoraPreset(spec) ? augmentedViews : 1),
     ...(testViews && viewCount(testViews) > 1 && { testViews }),
+    ...nearDuplicateRule(spec),
+    ...(hasClips(spec) && { copyRecipe: defaultCopyRecipe }),
     ...badSampleLimitOf(data),
   };
+}
+
+function nearDuplicateRule({ task, data }: JobSpec): Pick<ResolvedData, 'nearDuplicates'> {
+  const { preview, windows } = modalityOf(task);
+  // Only samples of pixels have a preview.
+  if (!preview || windows) return {};
+  // A job that names its groups has said which samples come from one recording.
+  return { nearDuplicates: task === 'videoClassification' && data.split.group === undefined ? 'scenes' : 'copies' };
 }
 
 /** Throws JobInvalid if test crops are requested although the model's input is not cropped. */

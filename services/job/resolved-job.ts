@@ -11,6 +11,7 @@ import type { HeadLayer } from '@thaw/graph/head.ts';
 import type { HeadSearch } from '@thaw/graph/head-search/candidates.ts';
 import type { Loss } from '@thaw/graph/output-spec.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
+import type { CopyRecipe } from '@thaw/tasks/modalities/clips/copies/copy-recipe.ts';
 import type { Variation } from '@thaw/tasks/modalities/modality.ts';
 import type { TestViews } from '@thaw/tasks/modalities/test-views.ts';
 import type { Fold } from './fold.ts';
@@ -87,6 +88,13 @@ export interface ResolvedData extends BadSampleLimit {
   readonly views: number;
   /** Views per sample whose predictions are averaged at test time; absent for a single view. */
   readonly testViews?: TestViews;
+  /**
+   * The held-out samples that trainers leave out (ADR 55): copies of training samples, or also other parts of their
+   * recordings. Without it, a background search only reports near-duplicates.
+   */
+  readonly nearDuplicates?: 'copies' | 'scenes';
+  /** The quality of a video job's compact copies. */
+  readonly copyRecipe?: CopyRecipe;
 }
 
 /**

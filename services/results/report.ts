@@ -300,13 +300,15 @@ export interface LevelChoice {
 
 export interface SplitCheck {
   /**
-   * Number of samples compared, picked evenly from each split up to a limit. Excludes unreadable samples and those that
-   * resemble too many others.
+   * Number of samples compared: all readable images or clips. Other samples are picked evenly from each split, up to a
+   * limit.
    */
   readonly compared: Readonly<Record<SplitName, number>>;
   /** Samples of each split that are near-duplicates of a sample in an earlier split (train, validation, test). */
   readonly found: { readonly validation: number; readonly test: number };
-  /** The near-duplicates, most similar first. A long list is truncated. */
+  /** Set if they were left out of validation and the test. */
+  readonly areLeftOut?: true;
+  /** The near-duplicates, most similar first. A long list is truncated. Of images and clips, it has only test samples. */
   readonly listed: readonly NearDuplicate[];
 }
 

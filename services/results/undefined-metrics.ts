@@ -14,4 +14,4 @@ export function definedTest<T extends { readonly count: number } & Pick<TestDeta
 }
 
 /** Replaces the metrics of a test whose `count` is 0. */
-export const notTestedText = 'not tested, because no test sample could be read';
+export const notTestedText = 'not tested, because every test sample is unreadable or a near-duplicate';

@@ -221,7 +221,8 @@ async function reported(cwd: string, out: string) {
 
 /** Counts the entries that another process would find in all pack files of a cache folder. */
 async function completeEntries(cache: string): Promise<number> {
-  return (await packsBelow(path.join(cache, 'features'))).reduce((sum, { rows }) => sum + rows.size, 0);
+  const packs = (await packsBelow(path.join(cache, 'features'))).filter(({ level }) => level.name !== 'fingerprints');
+  return packs.reduce((sum, { rows }) => sum + rows.size, 0);
 }
 
 async function bytesUnder(directory: string): Promise<number> {

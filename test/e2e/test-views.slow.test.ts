@@ -28,7 +28,8 @@ const job = (task: string, output: Fields): string =>
     spec: {
       task,
       model: { input: { frames: 2, framesPerSecond: 10, segments: 1, resize: 'crop' } },
-      data: { source: 'file:videos.csv', split: undefined },
+      // Some clips differ only outside the center crop.
+      data: { source: 'file:videos.csv', split: { train: undefined, validation: undefined, test: undefined, official: true } },
       train: { microBatch: 2, schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 4 }] } },
       output,
     },

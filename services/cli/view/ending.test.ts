@@ -86,7 +86,7 @@ it('the run summary says how many samples were checked for near-duplicates if no
   const part = { train: 20, validation: 3, test: 3 };
   assert.match(textOf(part, 0), /^duplicates +only 26 of 154 \w+ compared; /m);
   assert.match(textOf({ train: 0, validation: 0, test: 0 }, 0), /^duplicates +not checked$/m);
-  assert.match(textOf(part, 1), /^duplicates +1 test .*, 26 of 154 \w+ compared, listed in/m);
+  assert.match(textOf(part, 1), /^duplicates +1 test .*, 26 of 154 \w+ compared; see nearDuplicates/m);
   assert.doesNotMatch(textOf(samples, 0), /duplicates/);
   assert.doesNotMatch(textOf(samples, 1), /compared/);
 });

@@ -236,10 +236,11 @@ function nearDuplicateFacts({ task = 'imageClassification', nearDuplicates, samp
       ? []
       : [labeledLine('duplicates', compared === 0 ? 'not checked' : `only ${coverage}; no near-duplicates among them`)];
   const { report } = resultFiles(out);
-  const found = `${test} test and ${validation} validation ${noun}s have a near-duplicate in another split`;
-  return [
-    labeledLine('duplicates', `${found}${coverage && `, ${coverage}`}, listed in ${report} under nearDuplicates`),
-  ];
+  const how = nearDuplicates.areLeftOut
+    ? `are left out as near-duplicates of training ${noun}s`
+    : 'have a near-duplicate in another split';
+  const found = `${test} test and ${validation} validation ${noun}s ${how}`;
+  return [labeledLine('duplicates', `${found}${coverage && `, ${coverage}`}; see nearDuplicates in ${report}`)];
 }
 
 function featureFacts({ featureCache }: Report, width: number): Line[] {

@@ -25,6 +25,7 @@ export type Purpose =
   | 'probe'
   | 'generate'
   | 'example'
+  | 'fingerprint'
   | 'sweep';
 
 const multiplierA = 0xd2511f53;

@@ -5,10 +5,10 @@ import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
+import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { Trained__Output } from '@thaw/proto/gen/thaw/v1/Trained.ts';
-import { leakOf } from '@thaw/results/metric-text.ts';
 import { stopStepOf } from '@thaw/schedule/rounds.ts';
 import { type EvaluationSums, partsProblem, sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
 import type { ClassifierMetrics, EpochRecord, Metrics } from '@thaw/tasks/evaluation/measurements.ts';
@@ -26,6 +26,7 @@ import { retainedEpochs } from './stages/epoch-history.ts';
 import { evaluatedModel } from './stages/evaluated-model.ts';
 import { addFeatureWork, noFeatureGain } from './stages/feature-gain.ts';
 import { exceeds, judgeEpoch } from './stages/judge.ts';
+import { emptyValidation, testLeak } from './stages/near-duplicates.ts';
 import {
   afterJudgment,
   afterLastStage,
@@ -140,9 +141,11 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
       return onHalted(state, now, work, results);
     case 'storeHalted':
       return onHaltStored(state, now, work, results[work.member] as Result);
-    case 'evaluate':
+    case 'evaluate': {
       if (work.mayDiverge && results.some(({ diverged }) => diverged))
         return onDiverged(state, now, work.mayDiverge.sums);
+      const emptiness = work.split === 'validation' && emptyValidation(evaluatedIn(results));
+      if (emptiness) return failWith(state, now, 'DataInvalid', emptiness);
       if (work.subset) return onStopValidated(state, now, measured(state, 'validation', results), work.subset.sums);
       if (work.split === 'retention') return onPreviousTaskEvaluated(state, now, results);
       if (isBaselineTest(work)) return onSourceTested(state, now, results);
@@ -152,6 +155,7 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
       return work.temperatures.length > 0
         ? onTemperatureFitted(state, now, results, work.temperatures)
         : onEvaluated(state, now, results);
+    }
     case 'store':
       return onStored(state, now, work, results[work.member] as Result);
     case 'rankBlocks':
@@ -266,7 +270,11 @@ function metricsIn({ plan, thresholds }: JobState, split: EvaluatedSplit, sums: 
 }
 
 function summed(results: readonly Result[]): EvaluationSums {
-  return sumEvaluated(results.flatMap(({ evaluated }) => evaluated ?? []));
+  return sumEvaluated(evaluatedIn(results));
+}
+
+function evaluatedIn(results: readonly Result[]): Evaluated__Output[] {
+  return results.flatMap(({ evaluated }) => evaluated ?? []);
 }
 
 function onPreviousTaskEvaluated(state: JobState, now: number, results: readonly Result[]): Decision {
@@ -392,11 +400,13 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
   const [tempered, plain] = crossEntropies(sums, temperatures).map(perSample);
   const crossEntropy = tempered === undefined || plain === undefined ? {} : { crossEntropy: { tempered, plain } };
   const { stage, epoch } = chosenEpoch(state);
+  const leak = testLeak(state, evaluatedIn(results));
   const tested: JobState = {
     ...state,
     test: {
       ...metrics,
       badSamples: sums.badSamples,
+      ...leak,
       stage,
       epoch,
       ...crossEntropy,
@@ -404,6 +414,6 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
     },
     pending: { ...state.pending, testSums: sums },
   };
-  const logged = record(tested, now, { kind: 'tested', test: metrics, epoch, ...leakOf(state.plan.reading) });
+  const logged = record(tested, now, { kind: 'tested', test: metrics, epoch, ...leak });
   return state.storesAfterTest ? storeState(logged, 'end of a stage') : exportResult(logged);
 }

@@ -8,7 +8,6 @@ import { version } from '@thaw/common/system/version.ts';
 import { groupedText } from '@thaw/common/text/number-text.ts';
 import { fallbackWarning } from '@thaw/job/compilation.ts';
 import { describedSamples } from '@thaw/job/job-plan.ts';
-import { leakOf } from '@thaw/results/metric-text.ts';
 import type { CalibratedReport, PreviousTaskReport, Report, StageReport, TestReport } from '@thaw/results/report.ts';
 import { type TestedFold, testedFoldVersion } from '@thaw/results/tested-fold.ts';
 import { calibrationMetrics, calibrationOf } from '@thaw/tasks/objectives/classification/calibration-and-mistakes.ts';
@@ -80,7 +79,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
     stages: stages.map((stage) => stageReport(state, stage)),
     ...(state.head && { head: state.head }),
     ...(ranking && { ranking }),
-    test: { ...testReport(state, facts), ...leakOf(plan.reading) },
+    test: testReport(state, facts),
     ...(state.baseline && { baseline: state.baseline.test }),
     ...(serving && { serving }),
     ...previousTaskReport(state),

@@ -54,6 +54,7 @@ import type { JobState, SeenBadSamples } from '../core/state/state.ts';
 import { saveTrainedTensors } from '../repeat/served-model.ts';
 import type { ResultExporter } from '../runtime/ports.ts';
 import { buildReport, testedFold } from './build-report.ts';
+import { duplicateReport } from './duplicate-report.ts';
 import { finalWeights, weightsDigest } from './final-weights.ts';
 
 export interface ExportOptions {
@@ -116,7 +117,10 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   const { out, prepared, blobs, clock, duplicateSearch } = options;
   const startedAt = clock.wall();
   const weights = foldStandardization(prepared.graph, mergeAdapters(prepared.graph, trained));
-  const nearDuplicates = await duplicateSearch?.found();
+  const { data } = prepared.job;
+  const nearDuplicates = data.nearDuplicates
+    ? duplicateReport(state, prepared.manifest, data.split.isOfficial)
+    : await duplicateSearch?.found();
   const facts = {
     weightsDigest: weightsDigest(weights),
     dataDigest: prepared.manifest.digest,

@@ -4,7 +4,6 @@
 import { fractionText } from '@thaw/common/data/bad-sample-limit.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { hashSplitOf } from '@thaw/job/resolve.ts';
@@ -40,7 +39,7 @@ export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'heldOutMa
 
 type SplitContext = Omit<SplitOptions, 'split'> & GivenOptions;
 
-/** Splits the samples. Throws DataInvalid if the requested folds are impossible, or an official split is missing. */
+/** Splits the samples. Throws DataInvalid if the requested folds are impossible. */
 export function assignSplits(listed: SampleList, options: SplitOptions): AssignedSplits {
   const { split, duplicates, wasSeen } = options;
   const groups = inferredGroups(listed, options);
@@ -52,11 +51,7 @@ export function assignSplits(listed: SampleList, options: SplitOptions): Assigne
 type ChosenSplits = Omit<AssignedSplits, 'groups'>;
 
 function chosenSplits(listed: SampleList, split: SplitOptions['split'], context: SplitContext): ChosenSplits {
-  if (split.kind !== 'explicit' && !arePresplit(listed)) {
-    if (!split.isOfficial) return splitByHash(listed, context);
-    const found = 'the dataset defines no splits; expected split folders or a split column, or remove this field';
-    throw new ThawError('DataInvalid', `spec.data.split.official: ${found}`);
-  }
+  if (split.kind !== 'explicit' && !arePresplit(listed)) return splitByHash(listed, context);
   if (context.splitsAgain || context.split.fold) {
     const assigned = splitByHash(listed, context);
     return { ...assigned, notes: ["replacing the dataset's own splits", ...assigned.notes] };

@@ -56,10 +56,6 @@ test('an official split is kept, and its leakage is counted', async (context) =>
   const { counts, reading } = await indexed(context, filesOf(byTake), { official: true });
   assert.deepEqual([counts, reading.leaked], [[120, 40, 40], 40]);
   assert.equal((await indexed(context, filesOf(byPerson), { official: true })).reading.leaked, undefined);
-  await assert.rejects(indexed(context, { 'a/1.png': '1', 'b/1.png': '2' }, { official: true }), {
-    code: 'DataInvalid',
-    message: /^spec\.data\.split\.official: /,
-  });
 });
 
 test('fractions and folds replace split folders', async (context) => {

@@ -43,7 +43,7 @@ export const splitSchema = z
       .boolean()
       .optional()
       .describe(
-        "Keeps the dataset's own splits even if test samples are related to training samples, for comparison with " +
+        'Keeps the splits even if test samples are related to training samples, for example to compare with ' +
           'published results. Such a score is labeled as leaky. Default: false.',
       ),
     folders: z

@@ -210,6 +210,12 @@ export class FeatureStore {
     this.memory.reserveLevels(fitsDisk ? demands.map(inMemory) : demands);
   }
 
+  /** Allocates room in the shared store for one more level of small rows. */
+  async reserveShared({ level, refs }: Demand): Promise<void> {
+    const samples = refs.map((ref) => this.keyOf(ref)).filter(Boolean);
+    await this.#parts.shared?.reserve([{ level, samples, isAdditional: false }], this.#retained);
+  }
+
   get sharedRoom(): SharedRoom {
     const fits = (level: Level) => this.#parts.shared?.fits(level);
     if (!this.#demanded.current.every(fits)) return 'none';
@@ -241,15 +247,20 @@ export class FeatureStore {
   /** The `refs` that a nearer tier has room for, in the order in which they are read fastest. */
   promotable(level: Level, refs: readonly SampleRef[]): SampleRef[] {
     const memoryRows = this.memory.roomFor(level);
+    const stored = refs.filter((ref) => ['disk', 'shared'].includes(this.tierOf(level, ref) ?? ''));
+    return this.inReadingOrder(
+      level,
+      stored.filter((ref, i) => i < memoryRows || this.#parts.local?.admits(level, this.keyOf(ref))),
+    );
+  }
+
+  /** The `refs` that a persistent tier has, in the order of their packs. */
+  inReadingOrder(level: Level, refs: readonly SampleRef[]): SampleRef[] {
     const located = refs.flatMap((ref) => {
-      if (this.memory.get(level, ref) !== undefined) return [];
       const location = this.tiers.map((tier) => tier.indexOf(level).find(this.keyOf(ref))).find(Boolean);
       return location ? [{ ref, location }] : [];
     });
-    return located
-      .filter(({ ref }, i) => i < memoryRows || this.#parts.local?.admits(level, this.keyOf(ref)))
-      .sort((a, b) => compareLocations(a.location, b.location))
-      .map(({ ref }) => ref);
+    return located.sort((a, b) => compareLocations(a.location, b.location)).map(({ ref }) => ref);
   }
 
   /** Declares which levels are still needed; all others are evicted from memory. */

@@ -22,6 +22,8 @@ import type { Upcoming } from '../cache/read-ahead.ts';
 import type { Collective } from '../collective/collective.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import { labelsOf } from '../data/labels.ts';
+import type { NearDuplicates } from '../duplicates/near-duplicates.ts';
+import type { PrintWork } from '../duplicates/sample-prints.ts';
 import type { Engine, EngineModel } from '../engine/engine.ts';
 import { completePrompts } from '../text-generation/complete-prompts.ts';
 import { headScorer, searchRefs } from './pass/head-scorer.ts';
@@ -50,6 +52,7 @@ export interface JobParts extends Pick<ExtractorWork, 'runToken' | 'blocksAhead'
   readonly counts: FeatureCounts;
   readonly collective: Collective;
   readonly baselines: BaselineCache;
+  readonly duplicates?: NearDuplicates | undefined;
   readonly prefetch: Workload['prefetch'];
 }
 
@@ -80,7 +83,13 @@ export function jobWorkload(parts: JobParts): Workload {
       const work = inStage(assignment);
       if (!searchStep) {
         const refs = passRefs(work, parts.context, readsAllTests);
-        return jobExtractor(work, { chunks, refs, features: work.runtime.features });
+        const [{ duplicates }, printing] = [parts, printWork(link, work.runtime, assignment.revision)];
+        return jobExtractor(work, {
+          chunks,
+          refs,
+          features: work.runtime.features,
+          ...(duplicates && { extend: (extractor, ordered) => duplicates.inPass(extractor, ordered, printing) }),
+        });
       }
       const pause = () => yieldAndCheck(link, assignment.revision);
       const depths = parts.features.openSearch({ checkCanceled: pause, onFull: () => undefined });
@@ -98,6 +107,18 @@ export function jobWorkload(parts: JobParts): Workload {
   };
 }
 
+function printWork(link: CommsLink, { loadBlock }: StageRuntime, revision: number): PrintWork {
+  return {
+    loadBlock,
+    async wait(work, reason) {
+      const result = await link.board.waitFor(reason, link.interruptible(work));
+      link.board.tick(0);
+      link.check(revision);
+      return result;
+    },
+  };
+}
+
 /** The evaluation that a directive may continue, and the revision that began it. */
 interface LatestEvaluation {
   revision: number;
@@ -105,7 +126,7 @@ interface LatestEvaluation {
 }
 
 async function evaluate(
-  { link, context, stages, model, baselines, latest }: JobParts & { readonly latest: LatestEvaluation },
+  { link, context, stages, model, baselines, duplicates, latest }: JobParts & { readonly latest: LatestEvaluation },
   work: Evaluate__Output,
   { generation, rank, revision }: Membership,
   nextEpoch: Upcoming | undefined,
@@ -138,6 +159,7 @@ async function evaluate(
         : blockSize,
     program,
     features,
+    duplicates: duplicates?.checkOf(set, printWork(link, runtime, revision)),
     later: set === 'validation' && !usesTestViews ? nextEpoch : undefined,
     board: link.board,
     checkCanceled: () => yieldAndCheck(link, revision),

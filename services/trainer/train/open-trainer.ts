@@ -21,6 +21,7 @@ import { openSamples } from '../data/open-samples.ts';
 import type { UnreadableSample } from '../data/row-source.ts';
 import { SkippedSamples, withoutSkipped } from '../data/skipped-samples.ts';
 import { uncheckedSamples } from '../data/unchecked-samples.ts';
+import { nearDuplicates } from '../duplicates/near-duplicates.ts';
 import { observeEngine } from '../engine/create-engine.ts';
 import type { EngineClass } from '../engine/engine.ts';
 import { hasDevice } from '../engine/tensorflow/load-tensorflow.ts';
@@ -104,8 +105,10 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const checked = { ...loaded, loadBlock: skipped.reloading(loaded.loadBlock) };
   const featureCache = openCache(link, checked, { ...caching, origin });
   const { store, counts } = featureCache;
+  const duplicates = nearDuplicates({ context, store, reader: loaded.reader, engineClass });
   const features = stageFeatures({
     ...checked,
+    ...(duplicates && { loadBlock: duplicates.observing(checked.loadBlock), jobLevel: duplicates.level }),
     context,
     engineClass,
     store,
@@ -144,6 +147,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
       counts,
       collective,
       baselines,
+      duplicates,
       prefetch: copyPrefetch(featureCache),
     }),
     collective,

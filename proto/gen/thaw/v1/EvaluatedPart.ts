@@ -11,6 +11,8 @@ export interface EvaluatedPart {
   'sums'?: ({[key: string]: number | string | Long});
   'counts'?: ({[key: string]: _thaw_v1_SparseCounts});
   'kept'?: ({[key: string]: _thaw_v1_KeptSamples});
+  'leftOut'?: (number);
+  '_leftOut'?: "leftOut";
 }
 
 export interface EvaluatedPart__Output {
@@ -20,4 +22,6 @@ export interface EvaluatedPart__Output {
   'sums': ({[key: string]: number});
   'counts': ({[key: string]: _thaw_v1_SparseCounts__Output});
   'kept': ({[key: string]: _thaw_v1_KeptSamples__Output});
+  'leftOut'?: (number);
+  '_leftOut'?: "leftOut";
 }

@@ -141,7 +141,7 @@ export function evaluatedSamples({ directive, plan }: JobState): number {
 function evaluatedShare(state: JobState, beats: Beats): number {
   const running = sumOf(evaluating(state, beats).map(({ done, total }) => (done < total ? done : 0)));
   const parts = Object.values(state.pending.results).flatMap(({ evaluated }) => evaluated?.parts ?? []);
-  const reported = sumOf(parts.map(({ count, badSamples }) => count + badSamples));
+  const reported = sumOf(parts.map(({ count, badSamples, leftOut = 0 }) => count + badSamples + leftOut));
   return Math.min(1, (running + reported) / Math.max(1, evaluatedSamples(state)));
 }
 

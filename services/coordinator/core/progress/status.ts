@@ -81,7 +81,7 @@ export function jobProgress(
   const awaited = heartbeats.find((beat) => beat.step === slowestBeat?.step && isFilling(beat)) ?? slowestBeat;
   const validation = lastValidation(state);
   const latest = metricsBySplit(state, heartbeats);
-  const test = { ...latest.test, ...(state.test && leakOf(plan.reading)) };
+  const test = { ...latest.test, ...(state.test && leakOf(state.test)) };
   const isStepping = expected.position.operation === 'Training' && state.phase === 'Training';
   const samplesPerSecond = (isStepping && stageBeat(state, heartbeats)?.samplesPerSecond) || 0;
   const { unit, ofSample } = plan.pace ?? { unit: 'samples', ofSample: 1 };

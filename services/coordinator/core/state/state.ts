@@ -339,6 +339,8 @@ export interface TestResult {
   readonly loss: number;
   readonly count: number;
   readonly badSamples: number;
+  /** The number of tested samples that are related to training samples; absent if none is. */
+  readonly leaked?: number;
   readonly stage: number;
   readonly epoch: number;
   /** Cross-entropy at the fitted temperature and at 1, whatever the job's loss is. */

@@ -28,11 +28,13 @@ interface PassSamples {
   readonly chunks: number;
   readonly refs: readonly SampleRef[];
   readonly features: CacheFiller;
+  /** Adds work to the chunks. */
+  readonly extend?: (extractor: ChunkExtractor, chunks: readonly SampleRef[][]) => Promise<ChunkExtractor>;
 }
 
 export async function jobExtractor(
   work: ExtractorWork,
-  { chunks, refs, features }: PassSamples,
+  { chunks, refs, features, extend = async (extractor) => extractor }: PassSamples,
 ): Promise<ChunkExtractor> {
   const { context, store, runToken, blocksAhead = 1 } = work;
   const { job, graph, manifest } = context;
@@ -53,11 +55,11 @@ export async function jobExtractor(
   const isRagged = isPositioned && (job.data.views > 1 || manifest.sets.train.timeRanges !== undefined);
   const lookaheadRows = blockSize * (blocksAhead + (isRagged ? openBlocksMax : 0));
   if (!job.stages.some(({ readsCopies }) => readsCopies))
-    return sharingExtractor(ordered, { features, store, lookaheadRows });
+    return extend(sharingExtractor(ordered, { features, store, lookaheadRows }), ordered);
   const extractor = sharingExtractor(ordered, { features, store, lookaheadRows: Math.max(lookaheadRows, copiesAhead) });
   const makesCopies = features.countUnshared(copyRefs(refs)) > sumOf(extractor.missingRows) / 2;
   const counted = ordered.filter((own, chunk) => makesCopies || extractor.missingRows[chunk] || !own.every(isCopyRef));
-  return { ...extractor, work: { makesCopies, chunks: counted.length } };
+  return extend({ ...extractor, work: { makesCopies, chunks: counted.length } }, ordered);
 }
 
 /**

@@ -54,6 +54,8 @@ export interface FeatureOptions extends Pick<FeatureSourceOptions, 'store' | 'co
   readonly presign?: PresignOptions['presign'];
   /** The samples that the determinism check could not download. */
   readonly isUnchecked?: IsSkipped;
+  /** A level that the store keeps in all stages. */
+  readonly jobLevel?: Level | undefined;
   /** Absent in a process whose work is never superseded. */
   readonly wait?: FeatureSourceOptions['wait'];
 }
@@ -176,7 +178,12 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
         lengthOf &&
         bucketSources(shared, { partition: program.partition, levels, toCome, lengthOf, positionsIn });
       const retained = [...levels, ...(previousTaskLevel ? [previousTaskLevel] : [])].map((one) => one.level);
-      store.retain([...retained, ...(buckets?.levels ?? []), input.level]);
+      store.retain([
+        ...retained,
+        ...(buckets?.levels ?? []),
+        input.level,
+        ...(options.jobLevel ? [options.jobLevel] : []),
+      ]);
       const { device } = model;
       const takesSamples = Boolean(device) && !level && !windows;
       const cached = input.openSource({

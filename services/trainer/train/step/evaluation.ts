@@ -9,6 +9,7 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
+import { countNearDuplicate } from '@thaw/tasks/evaluation/near-duplicates.ts';
 import { newTally, type Tally } from '@thaw/tasks/evaluation/totals.ts';
 import { framingsOf, meanOutputs, type TestViews } from '@thaw/tasks/modalities/test-views.ts';
 import { type JackknifeTally, jackknifeTally } from '@thaw/tasks/objectives/jackknife.ts';
@@ -17,6 +18,7 @@ import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { framedRef, type SampleRef } from '../../cache/level.ts';
 import type { Upcoming } from '../../cache/read-ahead.ts';
 import type { ProgressBoard } from '../../comms/progress-board.ts';
+import type { DuplicateCheck } from '../../duplicates/near-duplicates.ts';
 import type { Evaluated, StageProgram } from '../../engine/engine.ts';
 import { predictWindows } from '../../engine/sliding-windows.ts';
 import { type BatchSource, batchOf, prepareBatches } from '../stage/batch-source.ts';
@@ -46,6 +48,7 @@ export interface EvaluationOptions extends Pick<EvaluationRequest, 'isForThresho
   readonly blockSize: number;
   readonly program: StageProgram;
   readonly features: BatchSource;
+  readonly duplicates?: DuplicateCheck | undefined;
   /** The samples that are read after the evaluation. */
   readonly later?: Upcoming | undefined;
   readonly board: ProgressBoard;
@@ -63,6 +66,7 @@ interface PartProgress {
   readonly tally: Tally;
   count: number;
   badSamples: number;
+  leftOut: number;
   videos: number;
 }
 
@@ -104,11 +108,12 @@ export async function evaluateParts(
     return listedFrom(order, position, options.later);
   };
   await options.features.fill(order);
+  await options.duplicates?.prepare(refsOf(options.set, remaining));
   options.board.enter('evaluate', total);
   options.board.set({ done: total - remaining.length });
   const parts: EvaluatedPart__Output[] = [];
   for (const [part, rows] of sorted) {
-    const sums = progress.parts.get(part) ?? { tally: newTally(), count: 0, badSamples: 0, videos: 0 };
+    const sums = progress.parts.get(part) ?? { tally: newTally(), count: 0, badSamples: 0, leftOut: 0, videos: 0 };
     progress.parts.set(part, sums);
     parts.push(await evaluatePart({ part, rows, sums, counting, jackknife, advance }, options));
   }
@@ -116,7 +121,7 @@ export async function evaluateParts(
 }
 
 function samplesIn(sums: PartProgress | undefined): number {
-  return sums ? sums.count + sums.badSamples : 0;
+  return sums ? sums.count + sums.badSamples + sums.leftOut : 0;
 }
 
 /** Returns the options that a coordinator's directive determines. */
@@ -153,10 +158,17 @@ async function evaluatePart(
       (_, row): Label => sampleLabels[row] ?? (sampleLabels[0] as Label),
     );
     const { outputs: predictions, losses, present } = await evaluateBlock({ refs, upcoming, truths }, options);
+    const matches = await options.duplicates?.matches(refs.filter((_, row) => present[row]));
     const size = predictions.length / blockSize;
     for (const [row, { index: sample }] of refs.entries()) {
       if (!present[row]) {
         sums.badSamples += 1;
+        continue;
+      }
+      const match = matches?.shift();
+      if (match) countNearDuplicate(tally, { sample, ...match });
+      if (match && options.duplicates?.leavesOut) {
+        sums.leftOut += 1;
         continue;
       }
       sums.count += 1;
@@ -181,7 +193,8 @@ async function evaluatePart(
       jackknife?.addVideo({ ...video, outputs });
     }
   }
-  return { part, count: sums.count, badSamples: sums.badSamples, ...tally.totals() };
+  const { count, badSamples, leftOut } = sums;
+  return { part, count, badSamples, ...(leftOut > 0 && { leftOut }), ...tally.totals() };
 }
 
 /** Computes the outputs for a whole video as `thaw predict` does. Returns null if the video is unreadable. */

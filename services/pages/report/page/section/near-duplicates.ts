@@ -14,16 +14,20 @@ export function nearDuplicatesSection({ report, job, nearDuplicatePairs }: PageD
   const { nearDuplicates: check, samples } = report;
   const isCompared = Object.values(check?.compared ?? {}).some((count) => count > 0);
   if (check === undefined || !isCompared) return { ...frame, body: note('Not checked.') };
-  const { compared, found, listed } = check;
+  const { compared, found, listed, areLeftOut } = check;
   const comparedText = Object.entries(compared)
     .map(([set, count]) => `${groupedText(count)} of ${groupedText(samples[set] ?? 0)} in ${set}`)
     .join(', ');
-  if (listed.length === 0) return { ...frame, body: note(`None among the ${noun}s compared: ${comparedText}.`) };
+  if (found.test + found.validation === 0)
+    return { ...frame, body: note(`None among the ${noun}s compared: ${comparedText}.`) };
   const shown =
-    nearDuplicatePairs.length < found.test + found.validation
+    nearDuplicatePairs.length > 0 && nearDuplicatePairs.length < found.test + found.validation
       ? ` The ${nearDuplicatePairs.length} most similar pairs are shown.`
       : '';
-  const about = `${countText(found.test, noun)} in the test set and ${found.validation} in the validation set have a near-duplicate in another split, so these metrics overestimate the performance on new ${noun}s.`;
+  const effect = areLeftOut
+    ? `are near-duplicates of training ${noun}s, and were not scored`
+    : `have a near-duplicate in another split, so these metrics overestimate the performance on new ${noun}s`;
+  const about = `${countText(found.test, noun)} in the test set and ${found.validation} in the validation set ${effect}.`;
   const body = [
     note(`${about} Compared: ${comparedText}.${shown}`),
     markup`<ul class="mistakes">${nearDuplicatePairs.map((pair, i) => card(listed[i] as NearDuplicate, pair, noun))}</ul>`,

@@ -1,0 +1,97 @@
+// The fingerprint of a decoded image or clip (ADR 55): a small thumbnail, and for a clip how each region changes over time.
+// The arithmetic is exact or rounded by IEEE 754, so every trainer computes the same bytes. Pure.
+
+/** [frames, height, width, 3] for a clip, and [height, width, 3] for an image. */
+export type PixelShape = readonly number[];
+
+/** Cells per side of the thumbnail's gray levels, of its two color differences, and of each phase of the motion. */
+const sides = { gray: 12, color: 4, motion: 6 };
+const phases = 4;
+/** The frames and the pixels per side that are read, so that the time does not depend on the sample's size. */
+const reads = { clip: { frames: 8, side: 48 }, image: { frames: 1, side: 96 } };
+
+const [grayCells, colorCells, motionCells] = [sides.gray ** 2, sides.color ** 2, sides.motion ** 2];
+/** The values of a print that describe the scene. Those of the motion follow. */
+export const sceneValues = grayCells + 2 * colorCells;
+
+/** Version of the fingerprints, for cache keys. */
+export const printRules = 'prints 1';
+
+export function printBytesOf(shape: PixelShape): number {
+  return sceneValues + (shape.length > 3 ? phases * motionCells : 0);
+}
+
+/** Returns signed levels. Each channel has a mean of zero, and so has each cell's motion. */
+export function pixelPrint(pixels: Uint8Array, shape: PixelShape): Int8Array {
+  const [, width = 1, height = 1, frames = 1] = shape.toReversed();
+  const { frames: read, side } = reads[shape.length > 3 ? 'clip' : 'image'];
+  const [gray, red, blue] = [0, 1, 2].map(() => new Float64Array(grayCells)) as [
+    Float64Array,
+    Float64Array,
+    Float64Array,
+  ];
+  const byPhase = Array.from({ length: phases }, () => new Float64Array(grayCells));
+  const [rows, columns] = [spread(height, side), spread(width, side)];
+  const weight = grayCells / (read * rows.length * columns.length);
+  for (const [i, frame] of spread(frames, read).entries()) {
+    const phase = byPhase[Math.floor((i * phases) / read)] as Float64Array;
+    for (let row = 0; row < rows.length; row++) {
+      const start = (frame * height + (rows[row] as number)) * width;
+      const firstCell = Math.floor((row * sides.gray) / rows.length) * sides.gray;
+      for (let column = 0; column < columns.length; column++) {
+        const at = 3 * (start + (columns[column] as number));
+        const [r, g, b] = [pixels[at] as number, pixels[at + 1] as number, pixels[at + 2] as number];
+        const [cell, level] = [firstCell + Math.floor((column * sides.gray) / columns.length), (r + 2 * g + b) / 4];
+        (gray[cell] as number) += weight * level;
+        (red[cell] as number) += weight * (r - level);
+        (blue[cell] as number) += weight * (b - level);
+        (phase[cell] as number) += phases * weight * level;
+      }
+    }
+  }
+  const changeOf = (phase: Float64Array) => phase.map((level, cell) => level - (gray[cell] as number));
+  const values = [
+    ...centered([...gray]),
+    ...[red, blue].flatMap((color) => centered(shrunk(color, sides.color))),
+    ...(shape.length > 3 ? byPhase.flatMap((phase) => shrunk(changeOf(phase), sides.motion)) : []),
+  ];
+  // Brightness and contrast differ between copies, so each print uses the whole range.
+  const largest = Math.max(...values.map(Math.abs));
+  return Int8Array.from(values, (value) => (largest < blankLevelsMax ? 0 : Math.round((127 * value) / largest)));
+}
+
+/** Blank samples would all match each other. */
+const blankLevelsMax = 4;
+
+/** Whether most neighboring cells differ. Plain shapes on a flat background resemble each other by chance. */
+export function isDetailed(print: Int8Array): boolean {
+  const differs = (level: number, i: number) => i % sides.gray > 0 && Math.abs(level - (print[i - 1] as number)) > 1;
+  return print.subarray(0, grayCells).reduce((count, level, i) => count + Number(differs(level, i)), 0) > grayCells / 2;
+}
+
+/** Returns the print of the horizontally flipped sample. */
+export function mirrored(print: Int8Array): Int8Array {
+  return print.map((_, i) => {
+    const [start, side] =
+      i < grayCells ? [0, sides.gray] : i < sceneValues ? [grayCells, sides.color] : [sceneValues, sides.motion];
+    return print[i + side - 1 - 2 * ((i - start) % side)] as number;
+  });
+}
+
+function spread(length: number, count: number): number[] {
+  return Array.from({ length: count }, (_, i) => Math.floor(((i + 0.5) * length) / count));
+}
+
+function shrunk(cells: Float64Array, side: number): number[] {
+  const [means, factor] = [new Array<number>(side * side).fill(0), sides.gray / side];
+  for (const [i, value] of cells.entries()) {
+    const cell = Math.floor(i / sides.gray / factor) * side + Math.floor((i % sides.gray) / factor);
+    (means[cell] as number) += value / factor ** 2;
+  }
+  return means;
+}
+
+function centered(values: readonly number[]): number[] {
+  const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
+  return values.map((value) => value - mean);
+}
