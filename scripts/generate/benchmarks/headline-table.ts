@@ -1,7 +1,6 @@
 // The README's answers to a newcomer's questions: what unfreezing gains, and what the large video job costs.
 
 import { meanOf, percentage } from '../../../bench/harness/statistics.ts';
-import type { LargeVideoResult } from '../../../bench/large-video/large-video.ts';
 import type { VideoPlanResult } from '../../../bench/large-video/video-plan.ts';
 import type { QualityResult } from '../../../bench/quality/quality.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
@@ -12,7 +11,7 @@ export async function headlineTable(root: string): Promise<string> {
   const read = async (name: string) => (await storedResults(root, name)).results;
   return tableOf(
     ['Question', 'Answer'],
-    [gainRow(await read('quality')), ...costRows(await read('video-plan')), untestedRow(await read('large-video'))],
+    [gainRow(await read('quality')), ...costRows(await read('video-plan')), untestedRow],
   );
 }
 
@@ -41,10 +40,7 @@ function costRows(plans: readonly VideoPlanResult[]): Row[] {
   ];
 }
 
-function untestedRow(results: readonly LargeVideoResult[]): Row {
-  const clipsMax = grouped(Math.max(...results.map(({ clips }) => clips)));
-  return [
-    'What has never been run?',
-    `**No job has run on a real GPU**, only on a [stub CUDA driver](docs/gpu.md#what-is-tested). None has trained on more than ${clipsMax} videos.`,
-  ];
-}
+const untestedRow: Row = [
+  'What has never been run?',
+  '**No job has run on a real GPU**, only on a [stub CUDA driver](docs/gpu.md#what-is-tested). The [run on 250,000 videos](docs/benchmarks.md#main-job-at-full-size) had CPUs and a small model.',
+];
