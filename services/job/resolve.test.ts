@@ -241,7 +241,9 @@ test('every stage after the first is rolled back if it is worse, unless it asks 
     const text = `task: imageClassification\nmodel: hf:a/b\ndata: c\ntrain: {schedule: ${schedule}}`;
     return resolveStages(parseJobFile(text, 'job.yaml').job.spec, { blocks: 2 }).map(({ onWorse }) => onWorse);
   };
-  const listed = ['name: a', 'name: b', 'name: c, onWorse: keep'].map((stage) => `{${stage}, trainable: ['**']}`);
+  const listed = ['name: a', 'name: b', 'name: c, onWorse: keep'].map(
+    (stage) => `{${stage}, epochs: 1, trainable: ['**']}`,
+  );
   assert.deepEqual(onWorseOf(`{stages: [${listed}]}`), [undefined, 'rollback', undefined]);
   for (const preset of ['last-blocks', 'lp-ft', 'ulmfit', 'fastai', 'auto']) {
     const [first, ...later] = onWorseOf(`{preset: ${preset}}`);

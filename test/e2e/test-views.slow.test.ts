@@ -29,7 +29,10 @@ const job = (task: string, output: Fields): string =>
       task,
       model: { input: { frames: 2, framesPerSecond: 10, segments: 1, resize: 'crop' } },
       // Some clips differ only outside the center crop.
-      data: { source: 'file:videos.csv', split: { train: undefined, validation: undefined, test: undefined, official: true } },
+      data: {
+        source: 'file:videos.csv',
+        split: { train: undefined, validation: undefined, test: undefined, official: true },
+      },
       train: { microBatch: 2, schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 4 }] } },
       output,
     },

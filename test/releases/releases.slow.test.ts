@@ -95,7 +95,10 @@ describe('a run of a release', { skip, concurrency: 2 }, () => {
       const project = await openFixture<RecordedRun>(context, name);
       await addSamples(project.folder);
       await rm(resultFiles(path.join(project.folder, 'out/stopped')).broker, { recursive: true });
-      assert.match((await assertResumes(project, otherUpdates[name])).warnings?.join() ?? '', /the dataset now reads differently/);
+      assert.match(
+        (await assertResumes(project, otherUpdates[name])).warnings?.join() ?? '',
+        /the dataset now reads differently/,
+      );
     });
   }
 

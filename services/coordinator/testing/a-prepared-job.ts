@@ -47,7 +47,11 @@ export function aPreparedJob({ stages }: { readonly stages: readonly StagePlan[]
     weights,
     manifest: {
       classes: ['no', 'yes'],
-      sets: { train: { ids: ['a', 'b', 'c'], paths: ['a', 'b', 'c'], labels: [0, 0, 0], byteLengths: [1, 1, 1] }, validation: columns, test: columns },
+      sets: {
+        train: { ids: ['a', 'b', 'c'], paths: ['a', 'b', 'c'], labels: [0, 0, 0], byteLengths: [1, 1, 1] },
+        validation: columns,
+        test: columns,
+      },
       digest: digestOf('data'),
     },
     missing: [],

@@ -54,7 +54,10 @@ for (const [clips, epochs] of [
 it("a long head stage starts at three times the default rate, unless it is the job file's", () => {
   const rateOf = (...set: string[]) => stagesOf(48_000, 40, 'data.shards=8', ...set)[0]?.learningRate;
   const attentive = ['train.schedule.preset=linear-probe', 'model.head=[{attentivePooling: {heads: 4}}]'];
-  assert.deepEqual([rateOf(...attentive), rateOf(...attentive, 'lr=0.002')], [0.003, 0.002]);
+  assert.deepEqual(
+    [rateOf(...attentive), rateOf(...attentive, 'train.optimizer.adam.learningRate=0.002')],
+    [0.003, 0.002],
+  );
 });
 
 it("the LoRA stage's metric stays the job's", () => {

@@ -31,8 +31,8 @@ const adapters = 'model.adapters.rank=8';
 for (const [samples, shards, head, block] of [
   [19_999, 8, [8, 1e-4, undefined], [8, 1e-5, undefined]],
   [20_000, 16, [16, 2e-4, undefined], [8, 1.4e-5, 8]],
-  [200_000, 32, [32, 4e-4, undefined], [8, 2e-5, 32]],
-  [2_000_000, 64, [32, 5.7e-4, undefined], [8, 2e-5, 32]],
+  [200_000, 32, [32, 1.2e-3, undefined], [8, 2e-5, 32]],
+  [2_000_000, 64, [32, 1.7e-3, undefined], [8, 2e-5, 32]],
 ] as const) {
   test(`a dataset of ${samples} samples defaults to ${shards} shards, with training defaults scaled to its size`, () => {
     const { data, stages } = resolved(samples, [lastBlocks]);

@@ -144,7 +144,7 @@ export const presetRules = {
   longHead: {
     name: 'long-head',
     when: 'a head stage has 40,000 training clips or more',
-    sets: "4 to 10 epochs with cosine decay from three times the default rate, instead of early stopping",
+    sets: '4 to 10 epochs with cosine decay from three times the default rate, instead of early stopping',
     why: 'A decaying rate converges in fewer epochs, during which all GPUs but one are idle.',
   },
   probeRate: {

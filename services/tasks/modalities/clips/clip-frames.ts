@@ -3,6 +3,7 @@
 import type { ImageGeometry } from '../images/settings.ts';
 import type { Sample } from '../modality.ts';
 import type { Framing } from '../test-views.ts';
+import type { YuvLayout } from './copies/copy-recipe.ts';
 import type { ClipSampling } from './sampling.ts';
 
 export type ClipFrames = FrameGeometry & ClipSampling & Pick<Sample, 'concealsDamage'>;
@@ -11,11 +12,6 @@ export type ClipFrames = FrameGeometry & ClipSampling & Pick<Sample, 'concealsDa
 export interface FrameGeometry extends ImageGeometry, ClipPart {
   /** Set for an encoder's input: whole frames in planar YUV, in the video's own color space. Both sides must be even. */
   readonly yuv?: YuvLayout;
-}
-
-export interface YuvLayout {
-  readonly format: 'yuv420p' | 'yuv422p';
-  readonly chromaLocation: 'left' | 'center';
 }
 
 /** The temporal and spatial crop of a clip. The default is whole frames, centered in time. */

@@ -1,7 +1,7 @@
 // A copy keeps its video's color space, and is converted to RGB in the same way. ffmpeg's conversions round differently,
 // so a common color space would make training frames up to two levels darker than those of inference. Pure.
 
-import type { YuvLayout } from '../clip-frames.ts';
+import type { YuvLayout } from './copy-recipe.ts';
 
 export interface ColorSpace {
   /** ffmpeg's names. */

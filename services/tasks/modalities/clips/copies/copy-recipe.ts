@@ -1,6 +1,9 @@
 // The quality of compact copies (ADR 45). A job stores its recipe, so a resumed run keeps its copies and its input.
 
-import type { YuvLayout } from '../clip-frames.ts';
+export interface YuvLayout {
+  readonly format: 'yuv420p' | 'yuv422p';
+  readonly chromaLocation: 'left' | 'center';
+}
 
 export interface CopyRecipe {
   /** Identifies the recipe in cache keys. Change it together with any other value. */
