@@ -14,7 +14,7 @@ import type { PreparedJob } from './prepared-job.ts';
 
 /** Two pods fit a node with 8 cores, and one fits a node with 4, next to its system pods. */
 const podCores = 3;
-/** At a copy of 315 kB per core and second, this many pods write about 125 MB/s to the workspace volume. */
+/** At a copy of 545 kB per core and second, this many pods write about 210 MB/s to the workspace volume. */
 const podsMax = 128;
 /** At a second per copy, a core needs about half an hour for this many. The core hours do not depend on the number of pods. */
 const samplesPerCore = 2000;

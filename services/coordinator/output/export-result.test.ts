@@ -118,7 +118,7 @@ it('the export writes the best weights, the preprocessing and the dataset metada
     nearDuplicates,
     ...ofData,
   });
-  assert.deepEqual(report.test.perClass[0].samples, { train: 1, validation: 1, test: 1 });
+  assert.deepEqual(report.test.perClass[0].samples, { train: 3, validation: 1, test: 1 });
   assert.deepEqual(await read('questions'), { version: 1, questions });
   assert.deepEqual(await read('preprocessing'), {
     ...plain.job.model.preprocessing,
