@@ -3,9 +3,9 @@
 //
 // A faulty GPU can block NVML forever, so its calls never run on the comms thread, which has to end a hung trainer.
 
-import { createRequire } from 'node:module';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { loadKoffi } from './load-koffi.ts';
 
 export interface GpuReading {
   readonly memory: { readonly usedBytes: number; readonly totalBytes: number } | null;
@@ -84,6 +84,6 @@ function check(call: string, status: unknown): void {
 }
 
 function loadForThreadPool(file: string): Functions {
-  const library = (createRequire(import.meta.url)('koffi') as typeof import('koffi')).load(file);
+  const library = loadKoffi().load(file);
   return (declaration) => promisify(library.func(declaration).async) as ReturnType<Functions>;
 }

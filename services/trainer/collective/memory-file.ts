@@ -4,8 +4,8 @@
 
 import { randomBytes } from 'node:crypto';
 import { closeSync, ftruncateSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { pageBytes } from '@thaw/common/system/instantiate.ts';
+import { loadKoffi } from '../load-koffi.ts';
 
 export interface MemoryFile {
   readonly descriptor: number;
@@ -48,7 +48,7 @@ function systemCalls(): SystemCalls | null {
 
 function loadSystemCalls(): SystemCalls | null {
   try {
-    const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
+    const koffi = loadKoffi();
     const library = koffi.load(null);
     return {
       memfd_create: library.func('int memfd_create(const char *name, unsigned int flags)'),

@@ -2,8 +2,8 @@
 // and the operating system can evict and reload them.
 
 import { fstatSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { getSystemErrorName } from 'node:util';
+import { loadKoffi } from '../load-koffi.ts';
 
 /** PROT_READ and MAP_SHARED from Linux's <sys/mman.h>. */
 const [forReading, shared] = [1, 1];
@@ -13,7 +13,7 @@ const [forReading, shared] = [1, 1];
  * fails.
  */
 export function mappedBytes(descriptor: number): Uint8Array {
-  const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
+  const koffi = loadKoffi();
   const mmap = koffi.load(null).func('mmap', 'intptr_t', ['void *', 'size_t', 'int', 'int', 'int', 'int64_t']);
   const { size } = fstatSync(descriptor);
   const address = BigInt(mmap(null, size, forReading, shared, descriptor, 0));

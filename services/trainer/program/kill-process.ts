@@ -1,8 +1,8 @@
 // Ends a hung trainer from its comms thread. process.exit(), signal handlers and process.stderr all need the main thread.
 
 import { writeSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { loadKoffi } from '../load-koffi.ts';
 import { exitStatus } from './exit-status.ts';
 
 export function killProcess({ code, message }: ThawError): void {
@@ -11,7 +11,7 @@ export function killProcess({ code, message }: ThawError): void {
   } finally {
     process.kill(process.pid, 'SIGKILL');
     // PID 1 of a container ignores its own SIGKILL.
-    const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
+    const koffi = loadKoffi();
     koffi.load(null).func('void _exit(int)')(exitStatus.failed);
   }
 }

@@ -1,10 +1,10 @@
 // Bindings for the parts of TensorFlow's C API that Thaw uses. Calls go through the koffi FFI, so nothing is compiled
 // and every Node version that koffi supports works.
 
-import { createRequire } from 'node:module';
 import { promisify } from 'node:util';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { copyBytes } from '@thaw/common/system/copy-bytes.ts';
+import { type Koffi, loadKoffi } from '../../load-koffi.ts';
 import { gpuMemoryError } from '../gpu-memory-error.ts';
 
 /** Address of a TF_Graph, TF_Operation, TF_Tensor and so on. */
@@ -273,8 +273,8 @@ const lazyNoDelete = 0x1001;
  * Loads a shared library for the lifetime of the process; koffi alone would unload it while TensorFlow's threads still
  * run in it. Throws the dynamic loader's error.
  */
-export function loadPermanently(file: string): ReturnType<typeof import('koffi').load> {
-  const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
+export function loadPermanently(file: string): ReturnType<Koffi['load']> {
+  const koffi = loadKoffi();
   koffi.load(null).func('dlopen', 'void *', ['const char *', 'int'])(file, lazyNoDelete);
   return koffi.load(file);
 }
@@ -289,7 +289,7 @@ const [block, restore] = [0, 2];
  * the heap and crashes the process later (seen with AVX2). Blocked signals go to another thread or stay pending until
  * the call returns.
  */
-function signalBlocker(koffi: typeof import('koffi')): (call: () => void) => void {
+function signalBlocker(koffi: Koffi): (call: () => void) => void {
   const system = koffi.load(null);
   const setMask = system.func('pthread_sigmask', 'int', ['int', 'void *', 'void *']);
   const [all, before] = [Buffer.alloc(signalSetBytes, 0xff), Buffer.alloc(signalSetBytes)];
@@ -305,13 +305,13 @@ function signalBlocker(koffi: typeof import('koffi')): (call: () => void) => voi
 
 /** Loads any other library and looks up its functions by their C declarations. Throws if the library is missing. */
 export function loadWithKoffi(file: string): (declaration: string) => (...given: unknown[]) => unknown {
-  const library = (createRequire(import.meta.url)('koffi') as typeof import('koffi')).load(file);
+  const library = loadKoffi().load(file);
   return (declaration) => library.func(declaration);
 }
 
 /** Loads the TensorFlow library. Throws if the file is missing or built for another platform. */
 export function loadLibrary(file: string): Library {
-  const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
+  const koffi = loadKoffi();
   const library = loadPermanently(file);
   const nodeOutput = koffi.struct({ oper: pointer, index: 'int' });
   const typeOf = (name: string) => (name === output ? nodeOutput : name);
@@ -340,7 +340,7 @@ export function loadLibrary(file: string): Library {
 /** koffi runs at most 256 calls at once, and a download has at most 64 MiB. */
 const backgroundBytesMin = 2 ** 19;
 
-function backgroundCalls(koffi: typeof import('koffi'), functions: Functions, memcpy: NativeFunction): Background {
+function backgroundCalls(koffi: Koffi, functions: Functions, memcpy: NativeFunction): Background {
   const checked =
     (name: 'TFE_TensorHandleResolve' | 'TFE_TensorHandleCopyToDevice') =>
     async (...given: readonly (Pointer | string)[]): Promise<Pointer> => {
