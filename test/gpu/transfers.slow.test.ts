@@ -35,6 +35,14 @@ it('a single trainer copies only pixels to the GPU in each step, and no weights 
   assertMoves(steadySteps(calls, { shards, steps }), { up: shards * microBatch * imageBytes, down: 0 });
 });
 
+it('a trainer that waits for its copies does not spin', async (context) => {
+  const slowGpu = { NULL_GPU_TIMING: '1', NULL_GPU_MEMORY_GBPS: '1' };
+  const job = await aGpuJob(context, { ...cnn, stages: [{ name: 'only', ...allLayers }] }, slowGpu);
+  const { counters } = await trainOnGpu(job);
+  assert.ok(counters.sync && counters['busy ns']);
+  assert.equal(counters['spinning ns'], undefined);
+});
+
 it('in each step of a two-trainer job, gradients make one round trip between each GPU and the host', async (context) => {
   const trainers = await train(context, cnn, allLayers, 2);
   assert.equal(trainers.length, 2);

@@ -38,6 +38,17 @@ static void sleep_until(double end) {
   while (end > now() && clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, NULL) == EINTR) {}
 }
 
+// Like CUDA, a waiting thread spins unless the context has the flag CU_CTX_SCHED_BLOCKING_SYNC.
+static int is_blocking;
+int cuDevicePrimaryCtxSetFlags_v2(int device, unsigned flags) { return is_blocking = (flags & 7) == 4, OK; }
+
+static void wait_until(double end) {
+  double seconds = end - now();
+  if (is_blocking || seconds <= 0) return sleep_until(end);
+  tally("spinning ns", 1e9 * seconds);
+  while (end > now()) {}
+}
+
 static double later(double a, double b) { return a > b ? a : b; }
 static Timeline *resolve(Timeline *handle) { return (uintptr_t)handle > DEFAULT_STREAM_MAX ? handle : &default_stream; }
 
@@ -68,7 +79,7 @@ static void enqueue(Timeline *stream, Engine engine, double seconds) {
   if (engine == KERNELS) resolve(stream)->has_kernels = 1;
   if (!is_timed) return;
   Timeline *slot = engine == KERNELS ? queue + __atomic_fetch_add(&launched, 1, __ATOMIC_RELAXED) % QUEUE_DEPTH : NULL;
-  if (slot) sleep_until(end_of(slot));
+  if (slot) wait_until(end_of(slot));
   pthread_mutex_lock(&lock);
   double end = later(now(), later(resolve(stream)->end, engines[engine].end)) + seconds;
   resolve(stream)->end = engines[engine].end = end;
@@ -106,7 +117,7 @@ void run_copy(Timeline *stream, Engine engine, double bytes, int is_pinned) {
 
 void wait_for(Timeline *timeline) {
   while (has_fault("hang")) sleep_until(now() + 0.1);
-  sleep_until(end_of(timeline));
+  wait_until(end_of(timeline));
 }
 
 int has_kernels(Timeline *stream) { return resolve(stream)->has_kernels; }

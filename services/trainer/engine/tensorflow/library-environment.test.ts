@@ -37,6 +37,7 @@ it("a GPU engine's environment selects the given GPU, deterministic operations a
     CUDA_VISIBLE_DEVICES: 'GPU-1',
     CUDA_CACHE_PATH: '/cache/cuda',
     TF_DETERMINISTIC_OPS: '1',
+    TF_CUDA_PLATFORM_GPU_DEVICE_SCHEDULE: 'blocking_sync',
     CUBLAS_WORKSPACE_CONFIG: ':4096:8',
     TF_CUDNN_USE_AUTOTUNE: '0',
     XLA_FLAGS: '--xla_gpu_enable_command_buffer=',
