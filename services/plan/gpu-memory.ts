@@ -39,11 +39,10 @@ export function gpuMemoryBytes(prepared: SizedJob, planned: PreparedStage): numb
   const shareOf = chunkShares(prepared.job.task, graph);
   const inference = (paths: readonly string[]) => floatBytes * blockSizeOf(graph) * largestLive(graph, paths, shareOf);
   const { compile, products } = prepared.job.trainers;
-  const isMixed =
-    compile === true && products !== 'float32' && partition.suffix.some((path) => path.startsWith('backbone/'));
+  const roundsWeights = compile === true && products !== 'float32';
+  const isMixed = roundsWeights && partition.suffix.some((path) => path.startsWith('backbone/'));
   const parts = backwardParts(graph, planned, isMixed);
   const saved = parts.map((layers) => savedFloats(graph, layers, planned, isMixed));
-  const rounded = isMixed ? Math.max(...parts.map((layers) => roundedKernelBytes(prepared, layers))) : 0;
   // The backward pass holds the saved activations, and the gradients of the activations that are live at once.
   const sampleFloats = Math.max(...saved) + largestLive(graph, partition.suffix, shareOf);
   // The layers take turns with the workspace.
@@ -51,11 +50,15 @@ export function gpuMemoryBytes(prepared: SizedJob, planned: PreparedStage): numb
     0,
     ...parts.flat().map((layer) => (isFused(layer, isMixed) ? fusedWorkspaceBytes(layer) : 0)),
   );
-  const activations = stage.microBatch * (floatBytes * sampleFloats + workspace) + rounded;
+  const activations = stage.microBatch * (floatBytes * sampleFloats + workspace);
   const { vectors, waiting, update } = stepVectorBytes(prepared, planned, gradient);
   // Gradients replace activations during the backward pass, and are then copied into one vector.
   const backward = waiting + Math.max(activations + (1 - 1 / saved.length) * gradient, 2 * gradient);
-  const resident = weightBytes(prepared, planned) + foldedBytes(graph, planned) + stateVectors(planned) * gradient;
+  const rounded = roundsWeights
+    ? Math.max(roundedKernelBytes(prepared, partition.prefix), roundedKernelBytes(prepared, partition.suffix))
+    : 0;
+  const weights = weightBytes(prepared, planned) + foldedBytes(graph, planned) + rounded;
+  const resident = weights + stateVectors(planned) * gradient;
   return resident + vectors + Math.max(inference(partition.prefix), inference(partition.suffix), backward, update);
 }
 
@@ -141,9 +144,11 @@ function foldedBytes({ layers }: Graph, { statistics }: PreparedStage): number {
   return floatBytes * parametersOf(layers.filter(({ path }) => normalized.has(path)));
 }
 
-/** A compiled forward pass saves the bfloat16 copies of its kernels. */
-function roundedKernelBytes({ weights }: SizedJob, layers: readonly Layer[]): number {
-  const kernels = layers.filter(({ kind }) => kind !== 'Embedding').flatMap((layer) => layer.weights);
+/** The GPU holds the bfloat16 copies of the kernels of the compiled layers that ran last. */
+function roundedKernelBytes({ graph, weights }: SizedJob, paths: readonly string[]): number {
+  const kernels = graph.layers
+    .filter(({ kind, path }) => kind !== 'Embedding' && path.startsWith('backbone/') && paths.includes(path))
+    .flatMap((layer) => layer.weights);
   return kernels.reduce(
     (sum, { name, shape }) => sum + (isStoredAsHalf(weights.get(name)) ? 0 : 2 * elementsOf(shape)),
     0,

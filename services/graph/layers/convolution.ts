@@ -26,6 +26,7 @@ import {
   spatial,
   spatialInput,
 } from './layer-kind.ts';
+import { patchMatmul, tilesInput } from './patch-matmul.ts';
 import { edgePadding, sameSliding, slidingOutputShape } from './window.ts';
 
 type Sizes = [number, number];
@@ -69,6 +70,7 @@ const affine: AffineKind = {
   kernel: 'kernel',
   multiply(ops, product) {
     const { layer, x, kernel } = product;
+    if (product.isCompiled && tilesInput(product)) return patchMatmul(ops, product);
     const convolveImages = spatialConvolution(ops, product);
     if (axesOf(layer) === 2) return convolveImages(x as tf.Tensor4D, kernel as tf.Tensor4D);
     return convolveFrames(ops, { clips: x, kernel, along: timeWindowOf(layer, x.shape[1] as number) }, convolveImages);

@@ -66,6 +66,8 @@ export interface AffineOperands {
   readonly kernel: tf.Tensor;
   /** Whether gradients are required. */
   readonly isTaped: boolean;
+  /** Whether XLA compiles the layer. */
+  readonly isCompiled?: boolean;
   /** Set if `conv2d` supports grouped kernels natively, as in exported models. */
   readonly hasGroups?: true;
 }

@@ -128,7 +128,8 @@ export const layerNormalization: LayerKind = {
   outputShape,
   weights: perChannelWeights({ gamma: 'gamma', beta: 'beta' }),
   run(ops, call) {
-    const normalized = standardizeLastAxis(ops, first(call), numberOf(call.layer, 'epsilon', 1e-3));
+    const epsilon = numberOf(call.layer, 'epsilon', 1e-3);
+    const normalized = standardizeLastAxis(ops, first(call), epsilon, call.compiled !== undefined);
     return ops.add(ops.mul(normalized, call.weight('gamma')), call.weight('beta'));
   },
   keras: (layer) => ({ axis: -1, epsilon: numberOf(layer, 'epsilon', 1e-3), center: true, scale: true }),
@@ -143,11 +144,18 @@ export const standardization: LayerKind = {
   keras: () => ({}),
 };
 
-/** Standardizes the last axis to zero mean and unit variance. */
-export const standardizeLastAxis = (ops: Ops, given: tf.Tensor, epsilon: number): tf.Tensor =>
+/**
+ * Standardizes the last axis to zero mean and unit variance. If the variance does not depend on the mean, XLA computes
+ * both in one pass over the input.
+ */
+export const standardizeLastAxis = (ops: Ops, given: tf.Tensor, epsilon: number, isCompiled = false): tf.Tensor =>
   ops.customGrad((x, save) => {
-    const centered = ops.sub(x as tf.Tensor, ops.mean(x as tf.Tensor, -1, true));
-    const inverse = ops.div(1, ops.sqrt(ops.add(ops.mean(ops.square(centered), -1, true), epsilon)));
+    const mean = ops.mean(x as tf.Tensor, -1, true);
+    const centered = ops.sub(x as tf.Tensor, mean);
+    const variance = isCompiled
+      ? ops.relu(ops.sub(ops.mean(ops.square(x as tf.Tensor), -1, true), ops.square(mean)))
+      : ops.mean(ops.square(centered), -1, true);
+    const inverse = ops.div(1, ops.sqrt(ops.add(variance, epsilon)));
     const value = ops.mul(centered, inverse);
     (save as tf.GradSaveFunc)([value, inverse]);
     return {

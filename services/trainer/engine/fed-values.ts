@@ -11,7 +11,7 @@ export function fedValues(value: Values, fed: ReadonlySet<string>, feed: FeedCon
     if (!fed.has(name)) return value(name);
     const known = inputs.get(name);
     // A layer may dispose a weight after reading it, so a second layer with tied weights needs a new input.
-    const input = known && !known.isDisposed ? known : feed(() => value(name), 'resident');
+    const input = known && !known.isDisposed ? known : feed(() => value(name), 'weight');
     inputs.set(name, input);
     return input;
   };

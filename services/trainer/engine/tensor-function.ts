@@ -11,13 +11,16 @@ import type { Node } from './tensorflow/graph.ts';
 import type { Constant } from './tensorflow/tensor-memory.ts';
 
 /**
- * Declares an input of fixed shape, which is created from each call's argument. An input that is `resident` comes from the
+ * Declares an input of fixed shape, which is created from each call's argument. An input with an origin comes from the
  * engine's memory, so upload() leaves it to the call.
  */
-export type Feed<Argument> = (make: (argument: Argument) => tf.Tensor, origin?: 'resident') => tf.Tensor;
+export type Feed<Argument> = (make: (argument: Argument) => tf.Tensor, origin?: Origin) => tf.Tensor;
+
+/** A `weight` stays the same tensor until it is updated, so results that depend only on weights can be reused. */
+export type Origin = 'resident' | 'weight';
 
 /** Feeds a tensor that the model owns, independent of the argument. */
-export type FeedConstant = (constant: () => tf.Tensor, origin: 'resident') => tf.Tensor;
+export type FeedConstant = (constant: () => tf.Tensor, origin: 'weight') => tf.Tensor;
 
 /**
  * Applies a row-wise computation to inputs with equal row counts. `columns` is the output width of a matmul on the

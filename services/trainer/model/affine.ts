@@ -6,7 +6,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { booleanOf } from '@thaw/graph/layers/layer-config.ts';
-import type { AffineKind, WeightValues } from '@thaw/graph/layers/layer-kind.ts';
+import type { AffineKind, AffineOperands, WeightValues } from '@thaw/graph/layers/layer-kind.ts';
 import { kindOf } from '@thaw/graph/layers/layers.ts';
 import { scaleAndShift } from '@thaw/graph/layers/normalization.ts';
 
@@ -46,8 +46,12 @@ export function affineOf(layer: Layer, normalization: Layer | null, value: Value
   };
 }
 
-/** Applies an affine layer. `isTaped` is whether gradients are being recorded. */
-export function applyAffine(layer: Layer, x: tf.Tensor, { kernel, bias }: Affine, isTaped: boolean): tf.Tensor {
-  const product = affineKind(layer).multiply(tf, { layer, x, kernel, isTaped });
+export function applyAffine(
+  layer: Layer,
+  x: tf.Tensor,
+  { kernel, bias }: Affine,
+  how: Pick<AffineOperands, 'isTaped' | 'isCompiled'>,
+): tf.Tensor {
+  const product = affineKind(layer).multiply(tf, { layer, x, kernel, ...how });
   return bias ? tf.add(product, bias) : product;
 }

@@ -1,5 +1,5 @@
-// Computes a Dense layer and its LoRA adapter as one matmul, x (W + s A B). A compiled step converts W to bfloat16 anyway,
-// and adding the adapter there is cheaper than adding it to the activations. The sum is float32, so it is rounded once.
+// Computes a Dense layer and its LoRA adapter as one matmul, x (W + s A B). A compiled step converts W to bfloat16 after each
+// update anyway, and adding the adapter there is cheaper than adding it to the activations. The sum is float32, so it is rounded once.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { adapterKernels, adapterPaths } from '@thaw/graph/adapters/adapters.ts';

@@ -7,13 +7,13 @@ import type { CompileMode } from '@thaw/job/compilation.ts';
 import { type Device, disposeAll, settled } from '../device/device.ts';
 import { graphOps } from '../device/graph-ops.ts';
 import type { EngineOptions } from '../engine.ts';
-import type { Build, Compile, DeviceTrace, Feed, TensorFunction, UploadedInputs } from '../tensor-function.ts';
+import type { Build, Compile, DeviceTrace, Feed, Origin, TensorFunction, UploadedInputs } from '../tensor-function.ts';
 import { compilerOf } from '../xla/compiler.ts';
-import { link } from '../xla/link.ts';
+import { link, type TapeSignature } from '../xla/link.ts';
 import { Tape } from '../xla/tape.ts';
 import type { Executable, TensorflowBackend } from './backend.ts';
 import { type ChunkHeight, chunkedRows, rowsPerChunk } from './chunked-rows.ts';
-import { buildGraph, type GraphBuilder, type Node, type Signature } from './graph.ts';
+import { buildGraph, type GraphBuilder, type Node } from './graph.ts';
 import { type Constant, specOf } from './tensor-memory.ts';
 
 interface Program<Argument> {
@@ -24,7 +24,7 @@ interface Program<Argument> {
 
 interface Fed<Argument> {
   make(argument: Argument): tf.TensorInfo | Constant;
-  readonly origin?: 'resident' | undefined;
+  readonly origin?: Origin | undefined;
 }
 
 /** Maximum elements of a constant in a graph that feeds larger tensors. */
@@ -42,12 +42,13 @@ export function compileGraphs(
   // With known shapes TensorFlow reorders additions. A session does not trust the shapes of its inputs, and a function
   // on the CPU must not either, because it is compared bit by bit with a session.
   const hidesShapes = device !== null && gpus === 0;
-  const building = { backend, device, compileMode, chunkHeight, feedsConstants: isBrief || device !== null };
+  const newGraph = (): GraphBuilder => buildGraph(library, products, hidesShapes);
+  const building = { backend, device, newGraph, compileMode, chunkHeight, feedsConstants: isBrief || device !== null };
   return <Argument>(build: Build<Argument>): TensorFunction<Argument> => {
     let program: Program<Argument> | null = null;
     const call = (argument: Argument, uploaded?: UploadedInputs): tf.Tensor[] => {
       const isFirst = program === null;
-      program ??= compile({ ...building, graph: buildGraph(library, products, hidesShapes) }, build, argument);
+      program ??= compile(building, build, argument);
       const { run } = program;
       const outputs = tf.tidy(() => run(argument, uploaded).map(tensorOf));
       // The first run allocates several times the size of the graph's constants, mostly for temporary copies.
@@ -101,7 +102,7 @@ function cpuChunkHeight(products: EngineOptions['products']): ChunkHeight {
 
 interface Building {
   readonly backend: TensorflowBackend;
-  readonly graph: GraphBuilder;
+  readonly newGraph: () => GraphBuilder;
   readonly device: Device | null;
   /** Whether large constants are fed as inputs. The graph then compiles faster, and graphs on a device share them. */
   readonly feedsConstants: boolean;
@@ -111,9 +112,9 @@ interface Building {
 
 function compile<Argument>(building: Building, build: Build<Argument>, argument: Argument): Program<Argument> {
   const { backend, device, compileMode, feedsConstants, chunkHeight } = building;
-  const tape =
-    device && compileMode !== 'off' ? new Tape(buildGraph(backend.library), compileMode !== 'float32') : null;
-  const graph = tape ?? building.graph;
+  const isCompiled = device && compileMode !== 'off';
+  const graph = isCompiled ? new Tape(buildGraph(backend.library), compileMode !== 'float32') : building.newGraph();
+  const tape = graph instanceof Tape ? graph : null;
   const ops = graphOps(graph);
   const feeds: Fed<Argument>[] = [];
   const inputs: Node[] = [];
@@ -135,7 +136,7 @@ function compile<Argument>(building: Building, build: Build<Argument>, argument:
       return ops.op('Fill', [ops.vector(tensor.shape), ops.scalar(1, 'float32')]);
     backend.incRef(tensor.dataId);
     retained.push(tensor.dataId);
-    return addInput(tensor, { make: () => tensor, origin: 'resident' });
+    return addInput(tensor, { make: () => tensor, origin: 'weight' });
   };
   const access: DeviceTrace<Argument> = {
     ops,
@@ -160,7 +161,8 @@ function compile<Argument>(building: Building, build: Build<Argument>, argument:
     }),
   );
   tf.dispose(tensors);
-  const executable = open(building, tape, { inputs, outputs });
+  const weights = feeds.flatMap(({ origin }, index) => (origin === 'weight' ? [index] : []));
+  const executable = open(building, graph, { inputs, outputs, weights });
   return {
     feeds,
     run: (given, uploaded) => executable.run(feeds.map(({ make }, index) => uploaded?.tensors[index] ?? make(given))),
@@ -171,12 +173,15 @@ function compile<Argument>(building: Building, build: Build<Argument>, argument:
   };
 }
 
-function open({ backend, graph, device }: Building, tape: Tape | null, signature: Signature): Executable {
-  if (!tape || !device) return backend.open(graph, signature.inputs, signature.outputs, device);
+function open(
+  { backend, newGraph, device }: Building,
+  graph: Tape | GraphBuilder,
+  signature: TapeSignature,
+): Executable {
+  if (!(graph instanceof Tape)) return backend.open(graph, signature.inputs, signature.outputs, device);
   try {
-    return backend.executableOf(link(tape, signature, graph, device), device);
+    return backend.executableOf(link(graph, signature, device as Device, newGraph), device as Device);
   } finally {
-    tape.dispose();
     graph.dispose();
   }
 }

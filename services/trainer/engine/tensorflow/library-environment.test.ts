@@ -36,6 +36,7 @@ it("a GPU engine's environment selects the given GPU, deterministic operations a
     ...always,
     CUDA_VISIBLE_DEVICES: 'GPU-1',
     CUDA_CACHE_PATH: '/cache/cuda',
+    TF_ENABLE_ONEDNN_OPTS: '0',
     TF_DETERMINISTIC_OPS: '1',
     TF_CUDA_PLATFORM_GPU_DEVICE_SCHEDULE: 'blocking_sync',
     CUBLAS_WORKSPACE_CONFIG: ':4096:8',

@@ -17,6 +17,8 @@ const compileFlags = [
   '--xla_gpu_enable_triton_gemm=false',
   // XLA would skip roundings to bfloat16 depending on its fusions, and on a CPU nearly all of them.
   '--xla_allow_excess_precision=false',
+  // Merging matmuls that share an operand would copy their weights in every call, and then split the result again.
+  '--xla_gpu_dot_merger_threshold_mb=0',
 ];
 
 export interface LibrarySettings extends Omit<EngineOptions, 'kind'> {
@@ -34,7 +36,8 @@ export function setEnvironment(env: NodeJS.ProcessEnv, settings: LibrarySettings
   Object.assign(env, {
     TF_NUM_INTRAOP_THREADS: String(threads),
     TF_NUM_INTEROP_THREADS: '1',
-    TF_ENABLE_ONEDNN_OPTS: '1',
+    // A GPU runs none of oneDNN's kernels, whose graph pass logs an error for each type that the CPU lacks.
+    TF_ENABLE_ONEDNN_OPTS: gpus > 0 ? '0' : '1',
     ...(gpus > 0 ? gpuVariables(env, settings) : { CUDA_VISIBLE_DEVICES: '-1' }),
   });
   if (compileMode !== 'off') env.XLA_FLAGS = [env.XLA_FLAGS ?? [], compileFlags].flat().join(' ');

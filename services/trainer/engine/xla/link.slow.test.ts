@@ -9,7 +9,7 @@ import { skipWithoutEngine } from '../../../../test/support/needed-parts.ts';
 import { relativeDistance } from '../../../../test/support/tensor-distance.ts';
 import { withoutRepeatedBlocks } from '../../compile-check/short-model.ts';
 import { createEngine } from '../create-engine.ts';
-import type { Device } from '../device/device.ts';
+import { type Device, liveDeviceTensors } from '../device/device.ts';
 import type { EngineModel, StageProgramOptions } from '../engine.ts';
 
 const graph = videoBlocks({ heads: 1, side: 2 });
@@ -34,13 +34,15 @@ function gradientOf(model: EngineModel, options: Partial<StageProgramOptions> = 
     loss,
     ...options,
   });
-  return program.gradients({
+  const { gradient } = program.gradients({
     features: tokens,
     labels: [0, 1],
     weights: Float32Array.of(1, 1),
     sampleIds: ['a', 'b'],
     epoch: 0,
-  }).gradient;
+  });
+  program.dispose();
+  return gradient;
 }
 
 /** Returns each region that `run` calls. */
@@ -56,14 +58,38 @@ describe('a compiled transformer', { skip: await skipWithoutEngine() }, () => {
     const model = await aModel('bfloat16');
     const names = (one: EngineModel) => regionsIn(context, one, () => gradientOf(one)).map(({ name }) => name);
     const [whole, short] = [names(model), names(model.onGraph(withoutRepeatedBlocks(graph, () => null)))];
-    assert.deepEqual([whole.length, short.length, new Set(whole)], [8, 4, new Set(short)]);
+    assert.deepEqual([whole.length, short.length, new Set(whole)], [12, 6, new Set(short)]);
   });
 
   it("saves no activation in float32 except a block's output", async (context) => {
     const model = await aModel('bfloat16');
-    const [, forward] = regionsIn(context, model, () => gradientOf(model));
+    // The first four regions round the weights of the blocks.
+    const forward = regionsIn(context, model, () => gradientOf(model))[5];
     const large = forward?.outputs.filter(({ shape }) => shape.reduce((a, b) => a * b, 1) >= tokens.length / 4);
     assert.equal(large?.filter(({ dtype }) => dtype === 'float32').length, 1);
+  });
+
+  it('rounds the weights once per update, and frees them with the program', async (context) => {
+    const model = await aModel('bfloat16');
+    const [, up = ''] = adapterKernels(model.graph.adapters?.[0] ?? assert.fail());
+    const { shape, data } = model.readWeights([up]).get(up) ?? assert.fail();
+    const updated = new Map([[up, { shape, data: data.map((_, i) => Math.cos(i)) }]]);
+    const before = gradientOf(model);
+    const { mock } = context.mock.method((model.device as Device).library, 'TFE_NewOp');
+    const roundings = () => mock.calls.filter(({ arguments: [, name] }) => name.startsWith('weights')).length;
+    assert.deepEqual([gradientOf(model), roundings()], [before, 0]);
+    model.writeWeights(updated);
+    const after = gradientOf(model);
+    assert.deepEqual([gradientOf(model), roundings()], [after, 1]);
+    assert.notDeepEqual(after, before);
+
+    model.dispose();
+    const live = liveDeviceTensors();
+    const fresh = await aModel('bfloat16');
+    fresh.writeWeights(updated);
+    assert.deepEqual(gradientOf(fresh), after);
+    fresh.dispose();
+    assert.equal(liveDeviceTensors(), live);
   });
 
   it('rounds to bfloat16, with and without activation checkpoints', async () => {

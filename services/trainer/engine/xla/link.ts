@@ -12,19 +12,55 @@ import {
   type Signature,
 } from '../tensorflow/graph.ts';
 import { type Region, regionsOf } from './regions.ts';
+import { roundedWeightsOf, withRoundedWeights } from './rounded-weights.ts';
 import type { Instruction, Tape, Value } from './tape.ts';
 
 type NodeOf = (value: Value) => Node;
 
-/** `graph` is empty, and the caller disposes it. */
-export function link(tape: Tape, signature: Signature, graph: GraphBuilder, device: Device): DeviceFunction {
+export interface TapeSignature extends Signature {
+  /** The indices of the inputs that are weights. */
+  readonly weights: readonly number[];
+}
+
+export function link(
+  tape: Tape,
+  signature: TapeSignature,
+  device: Device,
+  newGraph: () => GraphBuilder,
+): DeviceFunction {
+  const define = (given: readonly Value[], results: readonly Value[], label = 'graph'): DeviceFunction => {
+    const graph = newGraph();
+    try {
+      return defineFunction(tape, { label, given, results }, graph, device);
+    } finally {
+      graph.dispose();
+    }
+  };
   const results = signature.outputs.map((node) => tape.valueAt(node));
-  const regions = regionsOf(tape.instructions, results);
-  const nodes = new Map<Value, Node>();
-  const nodeOf: NodeOf = (value) => nodes.get(value) as Node;
   const fed = signature.inputs.map((node) => tape.valueAt(placeholderOf(node)));
+  // A copy of a weight that is stored in 16 bits would double its memory.
+  const weightIndices = signature.weights.filter((index) => !fed[index]?.half);
+  const weights = weightIndices.map((index) => fed[index] as Value);
+  const rounded = roundedWeightsOf(tape.instructions, weights);
+  if (rounded.length === 0) return define(fed, results);
+  const functions = { rounding: define(weights, rounded, 'weights'), rest: define([...fed, ...rounded], results) };
+  return withRoundedWeights(device, functions, weightIndices);
+}
+
+interface TapePart {
+  readonly label: string;
+  readonly given: readonly Value[];
+  readonly results: readonly Value[];
+}
+
+function defineFunction(tape: Tape, { label, given, results }: TapePart, graph: GraphBuilder, device: Device) {
+  const regions = regionsOf(tape.instructions, results, new Set(given));
+  const nodes = new Map(
+    given.map((value) => [value, graph.placeholder(value.dtype, value.shape, { half: value.half })]),
+  );
+  const nodeOf: NodeOf = (value) => nodes.get(value) as Node;
   // A depth-first search without recursion, because the path through a deep model is long.
-  const pending = [...results, ...fed];
+  const pending = [...results];
   for (let value = pending.pop(); value; value = pending.pop()) {
     if (nodes.has(value)) continue;
     const region = regions.get(value);
@@ -41,7 +77,7 @@ export function link(tape: Tape, signature: Signature, graph: GraphBuilder, devi
   }
   // Grappler would specialize each call for its constant arguments.
   const compilation = regions.size > 0 ? 'exact' : 'optimized';
-  return device.define(graph, { label: 'graph', inputs: fed.map(nodeOf), outputs: results.map(nodeOf), compilation });
+  return device.define(graph, { label, inputs: given.map(nodeOf), outputs: results.map(nodeOf), compilation });
 }
 
 function inputsOf({ instructions }: Region): Value[] {

@@ -5,7 +5,7 @@
 
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { classOf } from './op-classes.ts';
-import type { Instruction, Value } from './tape.ts';
+import { type Instruction, type Value, viewed } from './tape.ts';
 
 export interface Region {
   /** In the order of the tape. */
@@ -13,8 +13,15 @@ export interface Region {
   readonly outputs: readonly Value[];
 }
 
-/** Returns the region that computes each value for its readers elsewhere. All other values are computed op by op. */
-export function regionsOf(instructions: readonly Instruction[], results: readonly Value[]): Map<Value, Region> {
+/**
+ * Returns the region that computes each value for its readers elsewhere. All other values are `given`, or are computed op
+ * by op.
+ */
+export function regionsOf(
+  instructions: readonly Instruction[],
+  results: readonly Value[],
+  given: ReadonlySet<Value>,
+): Map<Value, Region> {
   const homes = homesOf(instructions);
   const stored = storedValues(instructions, homes);
   /** The instructions of each region, and under `undefined` those that run op by op. */
@@ -22,6 +29,7 @@ export function regionsOf(instructions: readonly Instruction[], results: readonl
   const exported = new Set<Value>();
   const reads = results.map((value): [Value, reader: string | undefined] => [value, undefined]);
   for (const [value, reader] of reads) {
+    if (given.has(value)) continue;
     const { producer } = value;
     const home = homes.get(producer);
     const isRepeated = reader !== undefined && home !== undefined && !stored.has(value);
@@ -92,8 +100,4 @@ function storedValues(instructions: readonly Instruction[], homes: ReadonlyMap<I
 /** Converting a weight that is stored in bfloat16 is free, but returning it from a region would copy it. */
 function isFedRounded({ producer: { type, inputs } }: Value): boolean {
   return type === 'Cast' && (inputs[0] as Value).half === 'BF16';
-}
-
-function viewed(value: Value): Value {
-  return value.producer.type === 'Reshape' ? viewed(value.producer.inputs[0] as Value) : value;
 }

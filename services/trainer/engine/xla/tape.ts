@@ -35,6 +35,11 @@ export interface Value extends Node {
   readonly producer: Instruction;
 }
 
+/** The value whose memory a view shares. */
+export function viewed(value: Value): Value {
+  return value.producer.type === 'Reshape' ? viewed(value.producer.inputs[0] as Value) : value;
+}
+
 export class Tape implements NodeBuilder {
   readonly instructions: Instruction[] = [];
   /** Whether the matmuls and convolutions of compiled scopes use bfloat16. */
