@@ -22,6 +22,7 @@ import { canPreprocess, preprocessingPlan } from '@thaw/plan/preprocessing-pods.
 import { runEstimates } from '@thaw/plan/run-estimates.ts';
 import { featureLevelBytes, trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
+import { pageToken } from '@thaw/results/page-url.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { fullBytes } from '../setup/storage-problem.mjs';
@@ -352,14 +353,16 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
     opened.push(grpc);
     if (viewListen) opened.push(await startViewServer(viewListen, served, access));
     metrics.serving(prepared.job.name, coordinator);
+    const isInPod = replaced !== undefined;
     const page = pageListen
       ? await serveLivePage({
           job: coordinator,
           listen: pageListen,
+          token: isInPod || token === null ? null : pageToken(token),
           out,
           clock: systemClock,
           log,
-          isOutElsewhere: replaced !== undefined,
+          isOutElsewhere: isInPod,
         })
       : null;
     // The page is closed first, so that viewers see the outcome immediately.

@@ -9,6 +9,7 @@ import { createLogger } from '@thaw/common/system/logger.ts';
 import { serveLivePage } from '@thaw/coordinator/live/serve-live-page.ts';
 import { showRun } from '@thaw/coordinator/live/testing/shown-run.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
+import { pageToken, pageUrl } from '@thaw/results/page-url.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
@@ -37,8 +38,8 @@ it('the live page updates during a run, reconnects after a lost connection, and 
   play.gather(12);
   await run.write();
   const shown = { job, out, isOutElsewhere: false, clock: systemClock, log: createLogger({ name: 'test' }) };
-  const first = await serveLivePage({ ...shown, listen: '127.0.0.1:0' });
-  await withPage(browser as string, `http://${first.address}/`, async (page) => {
+  const first = await serveLivePage({ ...shown, token: pageToken('secret'), listen: '127.0.0.1:0' });
+  await withPage(browser as string, pageUrl(first.address, 'secret'), async (page) => {
     await shows(page, /Stage 1 of 2/);
     await page.evaluate('document.querySelector("#events details").open = true');
     for (const [width, scheme] of [
@@ -55,7 +56,7 @@ it('the live page updates during a run, reconnects after a lost connection, and 
     assert.deepEqual(page.complaints, []);
     await first.close();
     await shows(page, /Connection lost/);
-    const second = await serveLivePage({ ...shown, listen: first.address });
+    const second = await serveLivePage({ ...shown, token: pageToken('secret'), listen: first.address });
     play.dispatch({ kind: 'cancel', reason: 'enough' });
     await run.write();
     await shows(page, /Cancelled\n+enough.*no longer updates/s);

@@ -3,6 +3,7 @@
 
 import { accessSync, constants } from 'node:fs';
 import path from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { type Page as BrowserPage, chromium, type Request } from 'playwright-core';
 
@@ -35,6 +36,12 @@ export interface Page {
   show(view: View): Promise<void>;
   /** Evaluates an expression to JSON, as a user gesture so that it can play a video. */
   evaluate<T>(expression: string): Promise<T>;
+  /** Drops files or folders on the page, as from a file manager. */
+  drop(paths: readonly string[]): Promise<void>;
+  /** Chooses files in the page's file input. */
+  choose(paths: readonly string[]): Promise<void>;
+  /** Waits until an expression is true. */
+  until(expression: string): Promise<void>;
   /** PNG of the whole page. */
   picture(): Promise<Uint8Array>;
 }
@@ -80,6 +87,20 @@ async function openPage(page: BrowserPage, url: string): Promise<Page> {
       await page.emulateMedia({ media, colorScheme: scheme });
     },
     evaluate: (expression) => page.evaluate(expression),
+    async drop(paths) {
+      const data = { items: [], files: [...paths], dragOperationsMask: 1 };
+      for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
+        await devTools.send('Input.dispatchDragEvent', { type, x: 20, y: 20, data });
+    },
+    choose: (paths) => page.setInputFiles('input[type=file]', [...paths]),
+    async until(expression) {
+      // waitForFunction() would need `eval`, which the pages' policies forbid.
+      const deadline = performance.now() + loadMillisecondsMax;
+      while (!(await page.evaluate(expression))) {
+        if (performance.now() > deadline) throw new Error(`${expression} is false on: ${await page.innerText('body')}`);
+        await delay(20);
+      }
+    },
     picture: () => page.screenshot({ fullPage: true }),
   };
 }

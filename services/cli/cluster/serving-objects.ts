@@ -37,6 +37,7 @@ export interface ServedModel {
 
 const port = 8080;
 const modelFolder = '/model';
+const secretFolder = '/secret';
 const role = 'serve';
 /** Large models take minutes to be read from a slow volume. */
 const startSecondsMax = 600;
@@ -95,7 +96,10 @@ function podSpec(model: ServedModel): object {
         name: role,
         image,
         command: ['thaw', 'serve', modelPath, '--listen', `[::]:${port}`, ...options],
-        env: [{ name: 'HOME', value: '/tmp' }],
+        env: [
+          { name: 'HOME', value: '/tmp' },
+          { name: 'THAW_SERVE_TOKEN_FILE', value: `${secretFolder}/token` },
+        ],
         ports: [{ name: 'http', containerPort: port }],
         resources: { requests: { cpu: '1', memory: '1Gi' }, limits: model.hasGpu ? gpuLimits : cpuLimits },
         ...restrictedContainer,
@@ -105,6 +109,7 @@ function podSpec(model: ServedModel): object {
         livenessProbe: { ...probe, periodSeconds: 10, failureThreshold: 12 },
         volumeMounts: [
           { name: 'workspace', ...mounted, readOnly: true },
+          { name: 'secret', mountPath: secretFolder, readOnly: true },
           { name: 'tmp', mountPath: '/tmp' },
           { name: 'cache', mountPath: '/cache' },
         ],
@@ -112,13 +117,15 @@ function podSpec(model: ServedModel): object {
     ],
     volumes: [
       { name: 'workspace', persistentVolumeClaim: { claimName: claim } },
+      // Until the user creates it, only `kubectl port-forward` reaches the model.
+      { name: 'secret', secret: { secretName: servedName(name), optional: true } },
       { name: 'tmp', emptyDir: { sizeLimit: '4Gi' } },
       { name: 'cache', emptyDir: { sizeLimit: '1Gi' } },
     ],
   };
 }
 
-/** The name of the Deployment and the Service that serve a job's model. */
+/** The name of the Deployment, the Service and the Secret that serve a job's model. */
 export function servedName(job: string): string {
   return `${job}-${role}`;
 }

@@ -58,7 +58,7 @@ it('thaw serve enforces the configured request size limit and allows the configu
   const answered = await post(2 ** 20);
   const { label, probability } = JSON.parse(await answered.text());
   assert.deepEqual([label, probability, answered.headers.get('access-control-allow-origin')], ['square', 0.75, origin]);
-  assert.match(await (await post(2 ** 20 + 1)).text(), /more than 1048576 bytes/);
+  assert.match(await (await post(2 ** 20 + 1)).text(), /more than 1 MB/);
   await stop();
   assert.deepEqual([models.map(({ signal }) => signal), world.stderrText()], [['SIGKILL'], '']);
 });

@@ -101,12 +101,11 @@ async function serve(world: World, out: string, options: ServeOptions): Promise<
     const open = (one: TrainedModel) => openRoute({ ...device, result: one, processes, onLost }, bodyMegabytes);
     const route = await Promise.race([open(result), stopping.requested]);
     if (typeof route === 'string') return process.exit(130); // no requests to drain yet
-    const server = await startModelServer({ result, route, listen, origins: allowOrigin }).catch(
-      async (error: unknown) => {
-        await route.close();
-        throw error;
-      },
-    );
+    const access = { listen, origins: allowOrigin, tokenFile: env.THAW_SERVE_TOKEN_FILE || undefined };
+    const server = await startModelServer({ result, route, ...access }).catch(async (error: unknown) => {
+      await route.close();
+      throw error;
+    });
     const url = `http://${server.address}/`;
     if (options.json) writeText(stdout, `${JSON.stringify({ kind: 'serving', url, task: result.task })}\n`);
     else writeText(stderr, `serving ${result.name} at ${url} ${requestExample(result, url)}\n`);

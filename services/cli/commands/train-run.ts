@@ -2,6 +2,7 @@
 
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { pageUrl } from '@thaw/results/page-url.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { fieldOverrides } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -83,7 +84,7 @@ function follow(
   { world, out, trainers, isAutoscaled, ofJob, view, stopping }: Run,
   local: LocalRun,
 ): Promise<FollowOutcome> {
-  view.page({ url: `http://${local.pageAddress}/` });
+  view.page({ url: pageUrl(local.pageAddress, local.access.token) });
   world.notifyStarted();
   view.starting(trainers === 1 ? 'starting 1 trainer' : `starting ${trainers} trainers`);
   // A run that starts with fewer trainers than trainers.min may also continue with that number.

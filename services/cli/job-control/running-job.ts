@@ -12,6 +12,7 @@ import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
+import { pageUrl } from '@thaw/results/page-url.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { isSweep, sweepIdentity } from '@thaw/sweep/parse-sweep.ts';
 import { readJobText } from '@thaw/terminal/command/options.ts';
@@ -79,12 +80,13 @@ async function folderOfJob(world: World, file: string, job: string): Promise<str
 export async function connectToRun({ out, mark }: FoundRun): Promise<RunningJob | null> {
   const runAddress = await readRunAddress(out);
   if (!runAddress) return null;
-  const jobs = connectJobs(runAddress.address, await operatorAccess(out, runAddress.certificates ?? null));
+  const access = await operatorAccess(out, runAddress.certificates ?? null);
+  const jobs = connectJobs(runAddress.address, access);
   try {
     const status = await callCoordinator<JobStatus__Output>((options, done) => jobs.get({}, options, done));
     // The process at that address may belong to another run.
     if (status.uid === mark.uid)
-      return { jobs, status, page: runAddress.page === undefined ? null : `http://${runAddress.page}/` };
+      return { jobs, status, page: runAddress.page === undefined ? null : pageUrl(runAddress.page, access.token) };
   } catch (thrown) {
     jobs.close();
     if (thrown instanceof ThawError && thrown.code === 'NotRunning') return null;

@@ -1,16 +1,10 @@
 // Serves a process's /metrics in Prometheus text format, /healthz (liveness) and /ready (readiness).
 
-import { createServer } from 'node:http';
+import type { Context } from 'hono';
 import { collectDefaultMetrics, Registry } from 'prom-client';
-import { localDialAddress } from '../environment/address.ts';
-import { listenOn } from '../environment/http-listen.ts';
+import { type HttpServer, httpApp, startHttpServer } from '../http/http-server.ts';
 
-export interface MetricsServer {
-  readonly port: number;
-  /** The server's address, host:port, for programs on the same machine. */
-  readonly address: string;
-  close(): Promise<void>;
-}
+export type MetricsServer = HttpServer;
 
 export interface MetricsServerOptions {
   readonly registry: Registry;
@@ -34,26 +28,21 @@ export function createRegistry(labels: Readonly<Record<string, string>> = {}): R
 }
 
 /** Starts the server. Throws SettingInvalid when the address cannot be listened on. */
-export async function startMetricsServer(options: MetricsServerOptions): Promise<MetricsServer> {
+export function startMetricsServer(options: MetricsServerOptions): Promise<MetricsServer> {
   const { registry, listen, unhealthy = () => null, unready = unhealthy } = options;
-  const server = createServer(async (request, response) => {
-    const respond = (code: number, body: string, type = 'text/plain; charset=utf-8') =>
-      response.writeHead(code, { 'content-type': type }).end(body);
-    const state = (reason: string | null) => respond(reason === null ? 200 : 503, `${reason ?? 'ok'}\n`);
-    // The path of a scrape may be followed by parameters.
-    const [path] = (request.url ?? '').split('?', 1);
-    if (path === '/metrics') respond(200, await registry.metrics(), registry.contentType);
-    else if (path === '/healthz') state(unhealthy());
-    else if (path === '/ready') state(unready());
-    else respond(404, 'not found; the endpoints are /metrics, /healthz and /ready\n');
-  });
-  const port = await listenOn(server, listen, 'metrics');
-  return {
-    port,
-    address: localDialAddress(listen, port),
-    async close() {
-      server.closeAllConnections();
-      await new Promise((resolve) => server.close(resolve));
-    },
-  };
+  const app = httpApp()
+    .get('/metrics', (context) => metricsResponse(context, registry))
+    .get('/healthz', (context) => healthResponse(context, unhealthy()))
+    .get('/ready', (context) => healthResponse(context, unready()))
+    .notFound(({ text }) => text('not found; the endpoints are /metrics, /healthz and /ready\n', 404));
+  return startHttpServer(app, { listen, what: 'metrics' });
+}
+
+export async function metricsResponse(context: Context, registry: Registry): Promise<Response> {
+  return context.body(await registry.metrics(), 200, { 'content-type': registry.contentType });
+}
+
+/** `problem` is null if all is well. */
+export function healthResponse(context: Context, problem: string | null): Response {
+  return context.text(`${problem ?? 'ok'}\n`, problem === null ? 200 : 503);
 }

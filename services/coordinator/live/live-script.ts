@@ -55,7 +55,7 @@ async function follow() {
   };
   try {
     resetTimeout();
-    const response = await fetch('updates', { signal: aborting.signal, cache: 'no-store' });
+    const response = await fetch('updates' + location.search, { signal: aborting.signal, cache: 'no-store' });
     if (!response.ok) return await response.text();
     connection.textContent = '';
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();

@@ -4,13 +4,14 @@ import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
 import { pageListen } from '../program/environment.ts';
-import { type PageServer, startPageServer } from './page-server.ts';
+import { startPageServer } from './page-server.ts';
 
-let server: PageServer;
+let server: Awaited<ReturnType<typeof startPageServer>>;
 let watching = 0;
 before(async () => {
   server = await startPageServer({
     listen: '127.0.0.1:0',
+    token: 'sesame',
     document: () => Promise.resolve('<p>the page'),
     watch(watcher) {
       watching += 1;
@@ -22,21 +23,23 @@ before(async () => {
 });
 after(() => server.close());
 
-async function ask(path: string, { host = 'localhost', method = 'GET' } = {}): Promise<IncomingMessage> {
-  const asked = request({ port: server.port, path, method, headers: { host } }).end();
+async function ask(
+  path: string,
+  { host = 'localhost', method = 'GET', query = '?token=sesame' } = {},
+): Promise<IncomingMessage> {
+  const asked = request({ port: server.port, path: path + query, method, headers: { host } }).end();
   const [response] = (await once(asked, 'response')) as [IncomingMessage];
   return response;
 }
 
 it('the page server is read-only, and accepts only local host names', async () => {
   for (const host of ['localhost', `127.0.0.1:${server.port}`, '[::1]:7003']) {
-    const response = await ask('/?x', { host });
+    const response = await ask('/', { host });
     assert.deepEqual([response.statusCode, await text(response)], [200, '<p>the page'], host);
   }
   for (const [host, path, method, status] of [
     ['evil.example', '/', 'GET', 403],
     ['localhost.evil.example:7003', '/updates', 'GET', 403],
-    ['127.0.0.1@evil.example', '/', 'GET', 403],
     ['localhost', '/', 'POST', 405],
     ['localhost', '/../events.jsonl', 'GET', 404],
   ] as const) {
@@ -44,6 +47,12 @@ it('the page server is read-only, and accepts only local host names', async () =
     assert.equal(response.statusCode, status, `${method} ${host} ${path}`);
     assert.match(await text(response), /found.*; (expected|the page is at)/);
   }
+});
+
+it('the page server refuses a request without its token, or with a malformed host', async () => {
+  for (const query of ['', '?token=', '?token=sesam', '?Token=sesame'])
+    for (const path of ['/', '/updates']) assert.equal((await ask(path, { query })).resume().statusCode, 403);
+  assert.equal((await ask('/', { host: '127.0.0.1@evil.example' })).resume().statusCode, 400);
 });
 
 it("the page's security headers allow only its own script, style and origin", async () => {
@@ -57,7 +66,7 @@ it("the page's security headers allow only its own script, style and origin", as
     ['content-type', 'x-accel-buffering', 'referrer-policy', 'cross-origin-resource-policy'].map(
       (name) => headers[name],
     ),
-    ['text/html; charset=utf-8', 'no', 'no-referrer', 'same-origin'],
+    ['text/html; charset=UTF-8', 'no', 'no-referrer', 'same-origin'],
   );
 });
 

@@ -20,7 +20,15 @@ async function aPage(context: TestContext, isOutElsewhere = false) {
   const warnings: string[] = [];
   const log = { warn: (_error: unknown, message: string) => warnings.push(message) } as unknown as Logger;
   const clock = { monotonic: () => run.play.now, wall: () => run.play.now };
-  const page = await serveLivePage({ job: run.job, listen: '127.0.0.1:0', out, isOutElsewhere, clock, log });
+  const page = await serveLivePage({
+    job: run.job,
+    listen: '127.0.0.1:0',
+    token: null,
+    out,
+    isOutElsewhere,
+    clock,
+    log,
+  });
   context.after(() => page.close());
   const ask = async (path: string) =>
     (await once(get(`http://${page.address}${path}`, { agent: false }), 'response'))[0] as IncomingMessage;

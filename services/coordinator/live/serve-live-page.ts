@@ -1,7 +1,6 @@
 // Serves a coordinator's live page. Every second it samples the heartbeats and, if there are watchers, renders the page
 // once for all of them. Errors are logged and do not affect the run.
 
-import { localDialAddress } from '@thaw/common/environment/address.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
@@ -14,6 +13,8 @@ export interface LivePageOptions {
   readonly job: ShownJob;
   /** Address to listen on, as host:port; port 0 takes a free one. */
   readonly listen: string;
+  /** The token that viewers need, or null. */
+  readonly token: string | null;
   readonly out: string;
   /** True when the user can see the output folder only through `thaw results`. */
   readonly isOutElsewhere: boolean;
@@ -30,9 +31,11 @@ export interface ServedPage {
 
 const watchersMax = 200;
 const pageMilliseconds = 1000;
+/** Time that watchers get to read the last update. */
+const closingMilliseconds = 500;
 
 /** Starts to serve the page. Throws SettingInvalid when the address cannot be listened on. */
-export async function serveLivePage({ listen, log, ...shown }: LivePageOptions): Promise<ServedPage> {
+export async function serveLivePage({ listen, token, log, ...shown }: LivePageOptions): Promise<ServedPage> {
   const { clock, out } = shown;
   const page = openJobPage({ ...shown, eventsFile: resultFiles(out).events });
   const watchers = createWatchers();
@@ -47,6 +50,7 @@ export async function serveLivePage({ listen, log, ...shown }: LivePageOptions):
   };
   const server = await startPageServer({
     listen,
+    token,
     document: async () => liveDocument(await page.recent()),
     watch(watcher, closed) {
       if (watchers.count >= watchersMax) return `too many viewers; the limit is ${watchersMax}`;
@@ -60,14 +64,14 @@ export async function serveLivePage({ listen, log, ...shown }: LivePageOptions):
     show().catch(failed);
   }, pageMilliseconds).unref();
   return {
-    address: localDialAddress(listen, server.port),
+    address: server.address,
     async close() {
       clearInterval(timer);
       // A render that is already in progress may predate the end of the run, so render twice.
       await show().catch(failed);
       await show().catch(failed);
       watchers.end();
-      await server.close();
+      await server.close(closingMilliseconds);
     },
   };
 }

@@ -100,12 +100,12 @@ function parseTrainerSlots(text = ''): number | undefined {
 }
 
 /**
- * Returns the live page's host:port from THAW_PAGE_LISTEN. The page has no encryption or authentication, so it is
+ * Returns the live page's host:port from THAW_PAGE_LISTEN. The page has no encryption, so it is
  * restricted to the loopback interface unless the user opts out. Throws SettingInvalid or AccessDenied.
  */
 export function pageListen({ THAW_PAGE_LISTEN: text, THAW_INSECURE_PLAINTEXT: allowed }: NodeJS.ProcessEnv): string {
   const listen = listenAddress('THAW_PAGE_LISTEN', text, '127.0.0.1:7003');
   if (isLoopback(hostOf(listen)) || allowed === '1') return listen;
-  const found = `THAW_PAGE_LISTEN: found ${listen}, which exposes the page to the network without authentication`;
+  const found = `THAW_PAGE_LISTEN: found ${listen}, which exposes the page to the network without encryption`;
   throw new ThawError('AccessDenied', `${found}; expected a loopback address, or --insecure-plaintext`);
 }

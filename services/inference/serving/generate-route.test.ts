@@ -79,7 +79,7 @@ test('/generate explains why a request is invalid', async () => {
   assert.match(await refused([]), /^400 .*"the request: /);
   assert.match(await refused(''), /^400 .*"found an empty body; expected JSON: /);
   assert.match(await refused('%PDF'), /^400 .*"found a PDF; expected JSON: /);
-  assert.match(await refused({ text: 'a'.repeat(2 ** 20) }), /^413 .*1048576 bytes.*context/);
+  assert.match(await refused({ text: 'a'.repeat(2 ** 20) }), /^413 .*1 MB.*context/);
 });
 
 test('/generate accepts each option within its limits and rejects it outside them', async () => {

@@ -1,15 +1,16 @@
 // POST /generate: generates text from a prompt, returned as in `thaw generate --json` or streamed as server-sent
 // events.
 
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { IncomingMessage } from 'node:http';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { defaultSampling } from '@thaw/trainer/text-generation/sample-token.ts';
 import { z } from 'zod';
 import { type GenerationQueue, requireCapacity } from './generation-queue.ts';
-import { createBodies, errorResponse, type HttpResponse, openEvents, sendJson } from './http-responses.ts';
+import { errorResponse, type SendEvent, streamEvents } from './http-responses.ts';
 import type { Route } from './model-server.ts';
 import { type RequestBody, readBody } from './request-body.ts';
+import { createBodies } from './uploads.ts';
 
 /** Maximum size of a request body. Only a few thousand characters fit in a model's context. */
 const bodyBytesMax = 2 ** 20;
@@ -28,6 +29,8 @@ const requestSchema = z.strictObject({
 });
 type GenerateRequest = z.infer<typeof requestSchema>;
 
+export type Generate = (onText: (text: string) => void) => ReturnType<GenerationQueue['write']>;
+
 export function generateRoute(queue: GenerationQueue): Route {
   const bodies = createBodies(bodyBytesMax, "only the end of a long prompt fits in the model's context");
   return {
@@ -36,25 +39,15 @@ export function generateRoute(queue: GenerationQueue): Route {
     waiting: queue.waiting,
     unhealthy: queue.unhealthy,
     close: queue.close,
-    async serve(request, response) {
+    async serve(request, signal) {
       requireCapacity(queue);
       const { stream, ...generation } = await bodies.read(request, (body) =>
         requestOf(body, request.headers['content-type'] ?? ''),
       );
-      const disconnect = new AbortController();
-      response.once('close', () => disconnect.abort());
-      const { signal } = disconnect;
-      if (stream ?? acceptsEvents(request))
-        return sendEvents(response, (onText) => queue.write(generation, { onText, signal }));
-      const {
-        text,
-        tokens,
-        isEnded: ended,
-        seconds,
-      } = await queue.write(generation, { onText: () => undefined, signal });
-      const reply = { status: 200, body: { prompt: generation.text, text, tokens, ended, seconds }, samples: 1 };
-      sendJson(response, reply);
-      return reply;
+      const generate: Generate = (onText) => queue.write(generation, { onText, signal });
+      if (stream ?? acceptsEvents(request)) return streamEvents((send) => sendEvents(generate, send), errorResponse);
+      const { text, tokens, isEnded: ended, seconds } = await generate(() => undefined);
+      return { status: 200, body: { prompt: generation.text, text, tokens, ended, seconds }, samples: 1 };
     },
   };
 }
@@ -88,21 +81,8 @@ function parseField(name: string, value: string): unknown {
   return name === 'stream' ? value === 'true' : Number(value);
 }
 
-/** Streams JSON events: `text` for each chunk, then `tokens`, `ended` and `seconds`, or `error` on failure. */
-async function sendEvents(
-  response: ServerResponse,
-  generate: (onText: (text: string) => void) => ReturnType<GenerationQueue['write']>,
-): Promise<HttpResponse> {
-  const send = openEvents(response);
-  try {
-    const { tokens, isEnded: ended, seconds } = await generate((text) => send({ text }));
-    send({ tokens, ended, seconds });
-    return { status: 200, body: null, samples: 1 };
-  } catch (thrown) {
-    const refusal = errorResponse(toThawError(thrown));
-    send(refusal.body);
-    return refusal;
-  } finally {
-    response.end();
-  }
+/** Sends `text` for each chunk, then `tokens`, `ended` and `seconds`. */
+async function sendEvents(generate: Generate, send: SendEvent): Promise<void> {
+  const { tokens, isEnded: ended, seconds } = await generate((text) => send({ text }));
+  send({ tokens, ended, seconds });
 }

@@ -1,8 +1,6 @@
-// HTTP responses and request body reading for `thaw serve`. Limits both the size of each body and the total bytes in
-// flight.
+// The replies of `thaw serve`: JSON, streams of server-sent events, and errors.
 
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 
 export interface HttpResponse {
   readonly status: number;
@@ -11,97 +9,56 @@ export interface HttpResponse {
   readonly samples?: number;
 }
 
-export const headers = {
-  'cache-control': 'no-store',
-  'x-content-type-options': 'nosniff',
-  'referrer-policy': 'no-referrer',
-};
-
-export function sendJson(response: ServerResponse, { status, body }: HttpResponse): void {
-  const retryHeader = status === 503 ? { 'retry-after': '1' } : {};
-  response.writeHead(status, { ...headers, ...retryHeader, 'content-type': 'application/json' });
-  response.end(`${JSON.stringify(body)}\n`);
+/** A response of server-sent events. `ended` has its outcome, for the metrics, and never rejects. */
+export interface StreamedResponse {
+  readonly events: ReadableStream<Uint8Array>;
+  readonly ended: Promise<HttpResponse>;
 }
 
-/** Starts a stream of server-sent events. Returns a function that sends one event as JSON. */
-export function openEvents(response: ServerResponse): (event: unknown) => void {
-  response.writeHead(200, { ...headers, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
-  response.flushHeaders();
-  return (event) => void response.write(`data: ${JSON.stringify(event)}\n\n`);
+/** Sends one event. A string is sent as it is, and anything else as JSON. */
+export type SendEvent = (event: unknown) => void;
+
+/** Streams the events that `write` sends. If it fails, the last event is the body of `refusalOf`. */
+export function streamEvents(
+  write: (send: SendEvent) => Promise<void>,
+  refusalOf: (error: ThawError) => HttpResponse,
+): StreamedResponse {
+  const { readable, writable } = new TextEncoderStream();
+  const writer = writable.getWriter();
+  // A client that has left cancels the stream.
+  const ignore = (): void => undefined;
+  const send: SendEvent = (event) =>
+    void writer.write(`data: ${typeof event === 'string' ? event : JSON.stringify(event)}\n\n`).catch(ignore);
+  const ended = write(send).then(
+    () => ({ status: 200, body: null, samples: 1 }),
+    (thrown: unknown) => {
+      const refusal = refusalOf(toThawError(thrown));
+      send(refusal.body);
+      return refusal;
+    },
+  );
+  return { events: readable, ended: ended.finally(() => void writer.close().catch(ignore)) };
+}
+
+/** An error with an HTTP status of its own. */
+export class Refusal extends ThawError {
+  readonly status: number;
+
+  constructor(status: number, code: ThawError['code'], message: string) {
+    super(code, message);
+    this.status = status;
+  }
 }
 
 /** The server is at capacity. The client may retry. */
-export class TooBusy extends ThawError {}
-class TooLarge extends ThawError {}
-
-export function tooBusy(): TooBusy {
-  return new TooBusy('Cancelled', 'the server is busy; try again in a second');
+export function tooBusy(): Refusal {
+  return new Refusal(503, 'Cancelled', 'the server is busy; try again in a second');
 }
 
 const statuses: Readonly<Partial<Record<ThawError['code'], number>>> = { DataInvalid: 400, Cancelled: 503 };
 
 export function errorResponse(error: ThawError): HttpResponse {
   const { code, message } = error;
-  if (error instanceof TooBusy) return { status: 503, body: { error: message } };
-  return { status: error instanceof TooLarge ? 413 : (statuses[code] ?? 500), body: { error: message, code } };
-}
-
-export interface Bodies {
-  /**
-   * Reads a request body and counts it against the memory budget until `work` finishes. Throws TooBusy, or DataInvalid
-   * if it is too large.
-   */
-  read<T>(request: IncomingMessage, work: (body: Uint8Array) => Promise<T>): Promise<T>;
-}
-
-/** Memory budget for requests in flight, as a multiple of the maximum body size. */
-const bodiesMax = 8;
-
-/** `remedy` is appended to the error for an oversized body. */
-export function createBodies(bytesMax: number, remedy: string): Bodies {
-  let bufferedBytes = 0;
-  return {
-    async read(request, work) {
-      requireUncompressed(request);
-      const announced = Number(request.headers['content-length'] ?? bytesMax);
-      const reservedBytes = Math.min(announced, bytesMax);
-      if (bufferedBytes + reservedBytes > bodiesMax * bytesMax) throw tooBusy();
-      bufferedBytes += reservedBytes;
-      try {
-        return await work(await bodyOf(request, { bytesMax, remedy }));
-      } catch (thrown) {
-        if (thrown instanceof TooLarge) request.resume(); // drain the body, so that the client receives the error
-        throw thrown;
-      } finally {
-        bufferedBytes -= reservedBytes;
-      }
-    },
-  };
-}
-
-/** Throws DataInvalid for a compressed body, which would be misinterpreted. */
-function requireUncompressed({ headers: { 'content-encoding': encoding = 'identity' } }: IncomingMessage): void {
-  if (encoding.toLowerCase() === 'identity') return;
-  throw new ThawError('DataInvalid', `found a body compressed as ${encoding}; expected one that is not compressed`);
-}
-
-interface BodyLimit {
-  readonly bytesMax: number;
-  readonly remedy: string;
-}
-
-/** Throws TooLarge as soon as the limit is exceeded. */
-async function bodyOf(request: IncomingMessage, { bytesMax, remedy }: BodyLimit): Promise<Uint8Array> {
-  const pieces: Buffer[] = [];
-  let length = 0;
-  const requireFitting = (bytes: number): void => {
-    if (bytes > bytesMax) throw new TooLarge('DataInvalid', `found a body of more than ${bytesMax} bytes; ${remedy}`);
-  };
-  requireFitting(Number(request.headers['content-length'] ?? 0));
-  for await (const piece of request as AsyncIterable<Buffer>) {
-    length += piece.length;
-    requireFitting(length);
-    pieces.push(piece);
-  }
-  return Buffer.concat(pieces);
+  if (!(error instanceof Refusal)) return { status: statuses[code] ?? 500, body: { error: message, code } };
+  return { status: error.status, body: { error: message, ...(error.status !== 503 && { code }) } };
 }

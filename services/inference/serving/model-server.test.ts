@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
+import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { sendJson } from './http-responses.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type Endpoint, type ModelServer, startModelServer } from './model-server.ts';
 import { predictRoute } from './predict-route.ts';
 import type { PredictionQueue, ServedPrediction } from './prediction-queue.ts';
@@ -70,7 +72,7 @@ test('the model server returns 4xx for invalid requests and 500 for model failur
   assert.match(await refused('{"text":"a"}', 'application/json'), /^400 .*unexpected JSON/);
   assert.match(await refused(form()), /^400 found (no file|a form)/);
   const many = Array.from({ length: samplesMax + 1 }, () => '').join('{"text":""},');
-  assert.match(await refused(many, 'image/png'), /^413 .* 1000 bytes/);
+  assert.match(await refused(many, 'image/png'), /^413 .* MB; raise the limit/);
   assert.match(await refused(form(['huge.png', 'a'])), /^500 the process was ended/);
   const read = await fetch(`${url}/predict`);
   assert.match(`${read.status} ${await read.text()}`, /^405 .*expected POST .*image/);
@@ -172,27 +174,50 @@ test('the model server accepts a CORS preflight request from any origin if "*" i
     return { status: response.status, ...Object.fromEntries(said) };
   };
   const [origin, method] = ['https://shop.example', { 'access-control-request-method': 'POST' }];
-  const named = {
+  assert.deepEqual(await options({ origin, ...method }), {
+    status: 204,
     vary: 'Origin',
     'access-control-allow-origin': origin,
     'access-control-expose-headers': 'Retry-After',
-  };
-  assert.deepEqual(await options({ origin, ...method }), {
-    status: 204,
-    ...named,
-    'access-control-allow-methods': 'GET, POST',
+    'access-control-allow-methods': 'GET,POST',
     'access-control-max-age': '600',
   });
-  assert.deepEqual(await options({ origin }), { status: 405, ...named });
-  const elsewhere = await fetch(`http://${open.address}/other`, { method: 'OPTIONS', headers: { origin, ...method } });
-  assert.equal(elsewhere.status, 404);
-  assert.deepEqual(await options(method), { status: 405, ...named, 'access-control-allow-origin': '*' });
+});
+
+test('/predict answers while 50 uploads are stalled', async (t) => {
+  const stalled = Array.from({ length: 50 }, () => request(`${url}/predict`, { method: 'POST' }).on('error', () => 0));
+  t.after(() => stalled.map((upload) => upload.destroy()));
+  await Promise.all(stalled.map((upload) => new Promise((resolve) => upload.write('a'.repeat(900), resolve))));
+  // A refusal shows that the budget is full.
+  await Promise.any(stalled.map((upload) => once(upload, 'response')));
+  assert.deepEqual(await post('abc', 'image/png'), [200, { length: 3 }]);
+});
+
+test('with a token file, other machines need the token, except for /healthz and /metrics', async (t) => {
+  const [task, tokenFile] = ['imageClassification', path.join(await temporaryFolder(t), 'token')] as const;
+  const route = predictRoute({ task, queue: lengths, bodyBytesMax: 9 });
+  const own = await startModelServer({ result: { name: 'a', task }, route, listen: '0.0.0.0:0', tokenFile });
+  t.after(() => own.close());
+  const statusOf = async (localAddress: string, at: string, headers = {}): Promise<number> => {
+    const method = at === '/predict' ? 'POST' : 'GET';
+    const sent = request(`http://${own.address}${at}`, { localAddress, method, headers, agent: false });
+    return (await once(sent.end(method === 'POST' ? 'a' : ''), 'response'))[0].resume().statusCode;
+  };
+  const [forwarded, other] = ['127.0.0.1', '127.0.0.6'];
+  const all = (from: string, headers = {}) =>
+    Promise.all(['/predict', '/', '/healthz', '/metrics'].map((at) => statusOf(from, at, headers)));
+  assert.deepEqual(await all(other, { authorization: 'Bearer ' }), [401, 401, 200, 200]);
+  assert.deepEqual(await all(forwarded), [200, 200, 200, 200]);
+  assert.equal(await statusOf(forwarded, '/predict', { host: 'rebound.example' }), 403);
+  await writeFile(tokenFile, 'sesame\n');
+  assert.deepEqual(await all(other, { authorization: 'Bearer sesam' }), [401, 401, 200, 200]);
+  assert.deepEqual(await all(other, { authorization: 'Bearer sesame', host: 'a-serve' }), [200, 200, 200, 200]);
 });
 
 test('404 and 405 responses list the available endpoints and methods', async (t) => {
   const task = 'imageClassification';
   const answer = { status: 200, body: [] };
-  const labels: Endpoint = { path: '/labels', serve: async (_, response) => sendJson(response, answer) ?? answer };
+  const labels: Endpoint = { path: '/labels', serve: async () => answer };
   const route = { ...predictRoute({ task, queue: lengths, bodyBytesMax: 9 }), wanted: 'a picture', others: [labels] };
   const own = await startModelServer({ result: { name: 'a', task }, route, listen: '127.0.0.1:0' });
   t.after(() => own.close());
@@ -218,7 +243,7 @@ test('the demo page is served with no-store, nosniff and Content-Security-Policy
   const names = ['content-type', 'cache-control', 'x-content-type-options', 'referrer-policy'];
   assert.deepEqual(
     names.map((name) => response.headers.get(name)),
-    ['text/html; charset=utf-8', 'no-store', 'nosniff', 'no-referrer'],
+    ['text/html; charset=UTF-8', 'no-store', 'nosniff', 'no-referrer'],
   );
   assert.match(response.headers.get('content-security-policy') ?? '', /^default-src 'none'; .*connect-src 'self'$/);
 });

@@ -1,28 +1,29 @@
-// HTTP server for a trained model, with API endpoints and a demo page at /. Oversized and excess requests are rejected
-// before they consume memory.
+// HTTP server for a trained model, with API endpoints and a demo page at /. access.ts decides who may use
+// it, and uploads.ts limits the memory of its requests.
 
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
-import { hostOf, isLoopback, localDialAddress } from '@thaw/common/environment/address.ts';
-import { listenOn } from '@thaw/common/environment/http-listen.ts';
+import { localDialAddress } from '@thaw/common/environment/address.ts';
 import { withIpv4Fallback } from '@thaw/common/environment/ipv4-fallback.ts';
-import { foreignHost } from '@thaw/common/environment/local-host.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { type HttpEnv, httpApp, startHttpServer } from '@thaw/common/http/http-server.ts';
 import { callbackGauges } from '@thaw/common/metrics/callback-metrics.ts';
-import { createRegistry } from '@thaw/common/metrics/metrics-server.ts';
+import { createRegistry, healthResponse, metricsResponse } from '@thaw/common/metrics/metrics-server.ts';
+import type { Context } from 'hono';
+import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { Counter, Histogram, type Registry } from 'prom-client';
+import { type AccessOptions, accessRules, type Refuse } from './access.ts';
 import { chatError, chatErrorResponse, isOpenAiPath } from './chat/chat-errors.ts';
-import { handlePreflight, isPreflight, setCorsHeaders } from './cors.ts';
-import { errorResponse, type HttpResponse, headers, sendJson } from './http-responses.ts';
-import { type ServedModel, type ServedPage, servingPage } from './serving-page.ts';
+import { errorResponse, type HttpResponse, type StreamedResponse } from './http-responses.ts';
+import { type ServedModel, servingPage } from './serving-page.ts';
 
 /** An API endpoint. */
 export interface Endpoint {
   readonly path: string;
   /** Description of the expected POST body; absent for GET endpoints. */
   readonly wanted?: string;
-  /** Sends the response and returns it for the metrics. Throws only if nothing has been sent yet. */
-  serve(request: IncomingMessage, response: ServerResponse): Promise<HttpResponse>;
+  /** `signal` aborts when the client disconnects. */
+  serve(request: IncomingMessage, signal: AbortSignal): Promise<HttpResponse | StreamedResponse>;
 }
 
 /** A model's main endpoint. */
@@ -42,12 +43,7 @@ export interface OpenModel {
   readonly route: Route;
 }
 
-export interface ModelServerOptions extends OpenModel {
-  /** host:port; port 0 takes a free one. */
-  readonly listen: string;
-  /** Allowed CORS origins; "*" allows all. */
-  readonly origins?: readonly string[];
-}
+export interface ModelServerOptions extends OpenModel, AccessOptions {}
 
 export interface ModelServer {
   /** host:port for local clients. */
@@ -59,6 +55,8 @@ export interface ModelServer {
 
 /** Time that a replaced model gets to finish its requests. */
 const drainMilliseconds = 300_000;
+/** Time that clients get to read their responses when the server stops. */
+const closingMilliseconds = 1000;
 
 interface ServingMetrics {
   /** Records a response with its HTTP status. */
@@ -67,67 +65,70 @@ interface ServingMetrics {
 
 /** Throws SettingInvalid if the address cannot be bound. */
 export async function startModelServer(options: ModelServerOptions): Promise<ModelServer> {
-  const { listen, origins = [] } = options;
-  const isLocal = isLoopback(hostOf(listen));
   const registry = createRegistry();
   let current = servingStateOf(options);
+  let isClosed = false;
   const metrics = servingMetrics(registry, () => current.route.waiting());
 
-  const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const { route, page, endpoints, notFound } = current;
-    const [path = ''] = (request.url ?? '').split('?', 1);
+  const serve = async (context: Context<HttpEnv>): Promise<Response> => {
+    const { endpoints, notFound, requests } = current;
+    const { method, url } = context.req;
+    const { pathname: path } = new URL(url);
     const endpoint = endpoints.find((one) => one.path === path);
-    const refuse = (status: number, error: string): void =>
-      sendJson(response, isOpenAiPath(path) ? chatError(status, error) : { status, body: { error } });
-    const isReading = request.method === 'GET' || request.method === 'HEAD';
-    const foreign = isLocal ? foreignHost(request.headers.host) : null;
-    if (foreign !== null) return refuse(403, foreign);
-    setCorsHeaders(request, response, origins);
-    if (endpoint && isPreflight(request)) return handlePreflight(request, response, origins);
-    if (path === '/' && isReading) return sendPage(response, page);
-    if (path === '/healthz' && isReading) return sendHealth(response, route.unhealthy());
-    if (path === '/metrics' && isReading) return send(response, registry.contentType, await registry.metrics());
-    if (!endpoint) return refuse(404, notFound);
+    if (!endpoint) return refuse(context, 404, notFound);
     const { wanted } = endpoint;
-    if (wanted === undefined ? !isReading : request.method !== 'POST') {
-      response.setHeader('allow', wanted === undefined ? 'GET, HEAD' : 'POST');
-      return refuse(405, `found ${request.method}; expected ${wanted === undefined ? 'GET' : `POST with ${wanted}`}`);
+    if (wanted === undefined ? method !== 'GET' && method !== 'HEAD' : method !== 'POST') {
+      context.header('allow', wanted === undefined ? 'GET, HEAD' : 'POST');
+      return refuse(context, 405, `found ${method}; expected ${wanted === undefined ? 'GET' : `POST with ${wanted}`}`);
     }
-    const began = performance.now();
-    const { status, samples = 0 } = await endpoint.serve(request, response).catch((thrown: unknown) => {
-      const refusal = (isOpenAiPath(path) ? chatErrorResponse : errorResponse)(toThawError(thrown));
-      sendJson(response, refusal);
-      return refusal;
+    const [began, disconnect] = [performance.now(), new AbortController()];
+    context.env.outgoing.once('close', () => disconnect.abort());
+    const replying = endpoint
+      .serve(context.env.incoming, disconnect.signal)
+      .catch((thrown: unknown) => (isOpenAiPath(path) ? chatErrorResponse : errorResponse)(toThawError(thrown)));
+    const ended = replying.then(async (reply) => {
+      const { status, samples = 0 } = 'ended' in reply ? await reply.ended : reply;
+      if (method === 'POST') metrics.recordResponse(status, samples, (performance.now() - began) / 1000);
+      requests.delete(ended);
     });
-    if (!isReading) metrics.recordResponse(status, samples, (performance.now() - began) / 1000);
+    requests.add(ended);
+    return responseOf(context, await replying);
   };
 
-  const server = createServer((request, response) => {
-    const { requests } = current;
-    const served = serve(request, response).catch(() => void response.destroy());
-    requests.add(served);
-    void served.then(() => requests.delete(served));
-  });
-  const port = await listenOn(server, withIpv4Fallback(listen), 'the model');
-  server.ref();
+  const app = httpApp()
+    .use(...accessRules(options, refuse))
+    .get('/', ({ html }) => html(current.page.html, 200, { 'content-security-policy': current.page.policy }))
+    .get('/healthz', (context) => healthResponse(context, current.route.unhealthy()))
+    .get('/metrics', (context) => metricsResponse(context, registry))
+    .all('*', serve);
+  const listen = withIpv4Fallback(options.listen);
+  const server = await startHttpServer(app, { listen, what: 'the model', keepsAlive: true });
   return {
-    address: localDialAddress(listen, port),
+    address: localDialAddress(options.listen, server.port),
     async replace(model) {
-      if (!server.listening) return model.route.close();
+      if (isClosed) return model.route.close();
       const former = current;
       current = servingStateOf(model);
       await Promise.race([Promise.all(former.requests), delay(drainMilliseconds, undefined, { ref: false })]);
       await former.route.close();
     },
-    async close() {
-      const closed = new Promise((resolve) => server.close(resolve));
-      await current.route.close();
-      server.closeIdleConnections();
-      const forceCloseTimer = setTimeout(() => server.closeAllConnections(), 1000);
-      await closed;
-      clearTimeout(forceCloseTimer);
+    close() {
+      isClosed = true;
+      return server.close(closingMilliseconds, current.route.close());
     },
   };
+}
+
+const refuse: Refuse = (context, status, error) =>
+  responseOf(context, isOpenAiPath(context.req.path) ? chatError(status, error) : { status, body: { error } });
+
+function responseOf(context: Context<HttpEnv>, reply: HttpResponse | StreamedResponse): Response {
+  if ('events' in reply) return context.body(reply.events, 200, { 'content-type': 'text/event-stream' });
+  const { status, body } = reply;
+  if (status === 503) context.header('retry-after', '1');
+  if (status === 408) context.header('connection', 'close');
+  const type = { 'content-type': 'application/json' };
+  return context.body(`${JSON.stringify(body)}\n`, status as ContentfulStatusCode, type);
 }
 
 /** Returns a model's endpoints, page and set of in-flight requests. */
@@ -136,19 +137,6 @@ function servingStateOf({ result, route }: OpenModel) {
   const named = endpoints.map(({ path, wanted }) => (wanted === undefined ? path : `POST ${path}`));
   const notFound = `not found; the endpoints are ${named.join(', ')}, /, /healthz and /metrics`;
   return { route, page: servingPage(result), endpoints, notFound, requests: new Set<Promise<void>>() };
-}
-
-function send(response: ServerResponse, type: string, text: string): void {
-  response.writeHead(200, { ...headers, 'content-type': type }).end(text);
-}
-
-function sendHealth(response: ServerResponse, reason: string | null): void {
-  response.writeHead(reason === null ? 200 : 503, { ...headers, 'content-type': 'text/plain; charset=utf-8' });
-  response.end(`${reason ?? 'ok'}\n`);
-}
-
-function sendPage(response: ServerResponse, { html, policy }: ServedPage): void {
-  send(response.setHeader('content-security-policy', policy), 'text/html; charset=utf-8', html);
 }
 
 /** Prometheus metrics of `thaw serve`. */

@@ -1,7 +1,5 @@
 // The part of the demo page's script that draws bounding boxes, keypoints and instance masks on the image.
 
-export const objectsStyle = 'canvas{max-width:100%;max-height:70vh;margin-bottom:1rem}';
-
 export const objectsScript = `
 /** Decodes a compressed COCO RLE string (pycocotools) into run lengths. */
 function runsIn(text) {

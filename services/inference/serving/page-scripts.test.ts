@@ -21,10 +21,15 @@ function scriptOf(task: TaskName, more: object = {}, hasPairs = false) {
   const field = (): Field => {
     const listeners: Field['listeners'] = {};
     const addEventListener = (name: string, listener: () => void) => Object.assign(listeners, { [name]: listener });
-    return { value: '', textContent: '', listeners, addEventListener } as Field;
+    const adding = { append: () => undefined, prepend: () => undefined };
+    return { value: '', textContent: '', dataset: {}, listeners, addEventListener, ...adding } as Field;
   };
   const fields = new Map(ids.map((id) => [id, field()]));
-  const document = { getElementById: (id: string) => fields.get(id) ?? null, addEventListener: () => undefined };
+  const document = {
+    getElementById: (id: string) => fields.get(id) ?? null,
+    addEventListener: () => undefined,
+    createElement: field,
+  };
   const context = createContext({ document, ...more });
   runInContext(/<script>(.*)<\/script>/s.exec(html)?.[1] ?? '', context);
   return { fields, call: context as Readonly<Record<string, (...values: readonly unknown[]) => unknown>> };
@@ -38,8 +43,6 @@ test('the demo page shows the ten most probable classes of a prediction', () => 
     [rows.length, ...rows.slice(0, 3).map((row) => [...row])],
     [12, ['class', 'c11'], ['score', '0.1235'], ['c11', '11.0 %']],
   );
-  const refused = call.rowsOf?.({ error: 'no picture', code: 'DataInvalid' });
-  assert.equal(JSON.stringify(refused), '[["error","no picture"]]');
   assert.deepEqual([call.shown?.(null), call.shown?.([1, 2]), call.shown?.(3)], ['null', '[1,2]', '3']);
 });
 
@@ -74,10 +77,10 @@ test('the demo page appends a streamed completion to the prompt', async () => {
 test("the demo page shows the input fields that the model's task needs", () => {
   const writing = ['text', 'tokens', 'temperature', 'seed', 'button', 'said'];
   for (const [task, hasPairs, ids, words] of [
-    ['imageClassification', false, ['file', 'answer'], /own image\..*Drop your image/s],
-    ['textClassification', false, ['text', 'answer'], />Text</],
-    ['textClassification', true, ['first', 'text', 'answer'], />First text<.*>Second text</s],
-    ['questionAnswering', false, ['question', 'text', 'answer'], />Question<.*>Text</s],
+    ['imageClassification', false, ['file', 'answers'], /own image\..*Drop your image/s],
+    ['textClassification', false, ['text', 'answers'], />Text</],
+    ['textClassification', true, ['first', 'text', 'answers'], />First text<.*>Second text</s],
+    ['questionAnswering', false, ['question', 'text', 'answers'], />Question<.*>Text</s],
     ['languageModeling', false, writing, />Enter a prompt.*>Prompt<.*>Generate</s],
   ] as const) {
     const { html } = servingPage({ name: 'digits', task, preprocessing: { hasPairs } });
@@ -91,7 +94,7 @@ test("the demo page shows the input fields that the model's task needs", () => {
 
 test("the demo page's Content-Security-Policy allows its inline style and script", () => {
   const { html, policy } = servingPage({ name: 'digits', task: 'objectDetection' });
-  assert.match(html, /<title>digits<\/title>.*canvas\{max-width/s);
+  assert.match(html, /<title>digits<\/title>.*#answers\{/s);
   for (const part of ['style', 'script']) {
     const [, text = ''] = new RegExp(`<${part}>(.*)</${part}>`, 's').exec(html) ?? [];
     assert.ok(policy.includes(`${part}-src 'sha256-${createHash('sha256').update(text).digest('base64')}'`), part);

@@ -4,10 +4,11 @@ import type { IncomingMessage } from 'node:http';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { scoreNumber } from '@thaw/terminal/command/options.ts';
 import { optionApplies } from '../prediction/localizer.ts';
-import { createBodies, sendJson, tooBusy } from './http-responses.ts';
+import { tooBusy } from './http-responses.ts';
 import type { Route } from './model-server.ts';
 import type { PredictionQueue } from './prediction-queue.ts';
 import { expectedBody, type ModelInputKind, samplesMax, samplesOf } from './request-samples.ts';
+import { createBodies } from './uploads.ts';
 
 export interface PredictOptions extends ModelInputKind {
   readonly queue: PredictionQueue;
@@ -25,9 +26,9 @@ export function predictRoute({ queue, bodyBytesMax, ...model }: PredictOptions):
     waiting: queue.waiting,
     unhealthy: queue.unhealthy,
     close: queue.close,
-    async serve(request: IncomingMessage, response) {
+    async serve(request) {
       if (queue.waiting() >= waitingMax) throw tooBusy();
-      const reply = await bodies.read(request, async (body) => {
+      return bodies.read(request, async (body) => {
         const { samples, isList } = await samplesOf(body, request.headers['content-type'] ?? '', model);
         const score = scoreOf(request, model);
         const predictions = await queue.submit(
@@ -37,8 +38,6 @@ export function predictRoute({ queue, bodyBytesMax, ...model }: PredictOptions):
         const [one = { error: 'has no prediction' }] = predictions;
         return { status: 'error' in one ? 422 : 200, body: one, samples: 1 };
       });
-      sendJson(response, reply);
-      return reply;
     },
   };
 }

@@ -44,6 +44,10 @@ const ownData: readonly Step[] = [
     endsAtCtrlC: 0,
     shownBy: ['curl --data-binary @new.jpg http://127.0.0.1:8080/predict', /^{"label":"circle"/],
   },
+  {
+    command: 'kubectl create secret generic photos-serve --from-literal=token=$(openssl rand -hex 16)',
+    says: /created/,
+  },
 ];
 
 const sweep: readonly Step[] = [

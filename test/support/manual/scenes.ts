@@ -123,7 +123,7 @@ export const scenes: readonly Scene[] = [
         command: 'THAW_PAGE_LISTEN=0.0.0.0:7003 thaw run job.yaml --insecure-plaintext',
         says: training,
         endsAtCtrlC: 130,
-        shownBy: ['curl http://10.0.0.5:7003/', /<html/],
+        shownBy: [`curl "http://10.0.0.5:7003/$(thaw status job.yaml | grep -o '?token=.*')"`, /<html/],
       },
     ],
   },

@@ -1,10 +1,10 @@
 // Authorizes gRPC calls against a per-method table. With TLS, a caller's role comes from its certificate. In plaintext
 // there are no roles, and the job's token grants access to every method.
 
-import { createHash, timingSafeEqual } from 'node:crypto';
 import { type Metadata, ServerInterceptingCall, type ServerInterceptor, status } from '@grpc/grpc-js';
 import { type Identity, identityOf, type Role } from '../../certificates/role.ts';
 import { tokenKey } from '../client/connect.ts';
+import { isSameSecret } from '../same-secret.ts';
 
 export interface Rule {
   /** The required role; null accepts any valid certificate. */
@@ -82,7 +82,7 @@ export function refusalOf(
     }
   }
   const isTokenRequired = rule.token === 'always' || (rule.token === 'inTheClear' && !isSecured);
-  if (expected === null || !isTokenRequired || isSame(token ?? '', expected)) return null;
+  if (expected === null || !isTokenRequired || isSameSecret(token ?? '', expected)) return null;
   const found = token === undefined ? 'found no token' : 'found an incorrect token';
   const details = `${method}: ${found}; expected the one in .thaw/token of the job's output folder`;
   return { reason: 'token', status: { code: status.UNAUTHENTICATED, details } };
@@ -90,10 +90,4 @@ export function refusalOf(
 
 function tokenIn(metadata: Metadata): string | undefined {
   return metadata.get(tokenKey)[0]?.toString();
-}
-
-/** Compares secrets in a time that does not depend on where they differ, or on their lengths. */
-function isSame(found: string, expected: string): boolean {
-  const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
-  return timingSafeEqual(digest(found), digest(expected));
 }

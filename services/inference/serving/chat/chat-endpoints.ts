@@ -1,14 +1,15 @@
 // OpenAI-compatible endpoints for chat models: POST /v1/chat/completions and GET /v1/models.
 
 import { randomInt, randomUUID } from 'node:crypto';
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { assistantRole } from '@thaw/tasks/modalities/texts/conversation.ts';
 import type { GeneratedText } from '../../process/messages.ts';
+import type { Generate } from '../generate-route.ts';
 import { type GenerationQueue, requireCapacity } from '../generation-queue.ts';
-import { createBodies, type HttpResponse, openEvents, sendJson } from '../http-responses.ts';
+import { type SendEvent, type StreamedResponse, streamEvents } from '../http-responses.ts';
 import type { Endpoint } from '../model-server.ts';
 import { readBody } from '../request-body.ts';
+import { createBodies } from '../uploads.ts';
 import { chatErrorResponse } from './chat-errors.ts';
 import { type ChatRequest, parseChatRequest, wanted } from './chat-request.ts';
 
@@ -21,25 +22,23 @@ const secondsNow = (): number => Math.floor(Date.now() / 1000);
 export function chatEndpoints(queue: GenerationQueue, name: string): Endpoint[] {
   const bodies = createBodies(bodyBytesMax, "the conversation exceeds the model's context length");
   const model = { id: name, object: 'model', created: secondsNow(), owned_by: 'thaw' };
-  const serve = async (request: IncomingMessage, response: ServerResponse): Promise<HttpResponse> => {
+  const serve: Endpoint['serve'] = async (request, signal) => {
     requireCapacity(queue);
     const chatRequest = await bodies.read(request, requestOf);
     const { turns: text, tokens, temperature, topP, stops, seed = randomInt(2 ** 32) } = chatRequest;
-    const disconnect = new AbortController();
-    response.once('close', () => disconnect.abort());
     const generate: Generate = (onText) =>
-      queue.write({ text, tokens, temperature, topP, stops, seed }, { onText, signal: disconnect.signal });
+      queue.write({ text, tokens, temperature, topP, stops, seed }, { onText, signal });
     const head = { id: `chatcmpl-${randomUUID()}`, created: secondsNow(), model: name };
-    if (chatRequest.isStreamed) return sendChunks(response, generate, { head, streamsUsage: chatRequest.streamsUsage });
+    if (chatRequest.isStreamed) return streamChunks(generate, { head, streamsUsage: chatRequest.streamsUsage });
     const generated = await generate(() => undefined);
     const message = { role: assistantRole, content: generated.text, refusal: null };
     const choices = [{ index: 0, message, logprobs: null, finish_reason: finishReasonOf(generated) }];
     const body = { ...head, object: 'chat.completion', choices, usage: usageOf(generated) };
-    return sendReply(response, { status: 200, body, samples: 1 });
+    return { status: 200, body, samples: 1 };
   };
   const staticEndpoint = (path: string, body: object): Endpoint => ({
     path,
-    serve: async (_request, response) => sendReply(response, { status: 200, body }),
+    serve: async () => ({ status: 200, body }),
   });
   return [
     { path: '/v1/chat/completions', wanted, serve },
@@ -48,47 +47,37 @@ export function chatEndpoints(queue: GenerationQueue, name: string): Endpoint[] 
   ];
 }
 
-type Generate = (onText: (text: string) => void) => Promise<GeneratedText>;
-
 async function requestOf(body: Uint8Array): Promise<ChatRequest> {
   const found = await readBody(body, 'application/json', wanted);
   if (found.kind === 'json') return parseChatRequest(found.value);
   throw new ThawError('DataInvalid', `found a ${found.kind}; expected ${wanted}`);
 }
 
-function sendReply(response: ServerResponse, reply: HttpResponse): HttpResponse {
-  sendJson(response, reply);
-  return reply;
-}
-
-/** Opens the stream only at the first chunk, so that a rejected conversation still gets an HTTP error status. */
-async function sendChunks(
-  response: ServerResponse,
+/** Resolves only at the first chunk, so that a rejected conversation still gets an HTTP error status. */
+function streamChunks(
   generate: Generate,
   { head, streamsUsage }: { readonly head: object; readonly streamsUsage: boolean },
-): Promise<HttpResponse> {
+): Promise<StreamedResponse> {
   const chunk = { ...head, object: 'chat.completion.chunk', ...(streamsUsage && { usage: null }) };
-  let send: ReturnType<typeof openEvents> | undefined;
-  const sendDelta = (delta: object, finish: string | null = null): void => {
-    if (!send) {
-      send = openEvents(response);
-      sendDelta({ role: assistantRole, content: '' });
-    }
-    send({ ...chunk, choices: [{ index: 0, delta, logprobs: null, finish_reason: finish }] });
-  };
-  try {
-    const generated = await generate((content) => sendDelta({ content }));
-    sendDelta({}, finishReasonOf(generated));
-    if (streamsUsage) send?.({ ...chunk, choices: [], usage: usageOf(generated) });
-    response.end('data: [DONE]\n\n');
-    return { status: 200, body: null, samples: 1 };
-  } catch (thrown) {
-    if (!send) throw thrown;
-    const refusal = chatErrorResponse(toThawError(thrown));
-    send(refusal.body);
-    response.end();
-    return refusal;
-  }
+  const deltaOf = (delta: object, finish: string | null = null): object => ({
+    ...chunk,
+    choices: [{ index: 0, delta, logprobs: null, finish_reason: finish }],
+  });
+  return new Promise((resolve, reject) => {
+    const write = async (send: SendEvent): Promise<void> => {
+      send(deltaOf({ role: assistantRole, content: '' }));
+      const generating = generate((content) => {
+        send(deltaOf({ content }));
+        queueMicrotask(() => resolve(response));
+      });
+      generating.then(() => resolve(response), reject);
+      const generated = await generating;
+      send(deltaOf({}, finishReasonOf(generated)));
+      if (streamsUsage) send({ ...chunk, choices: [], usage: usageOf(generated) });
+      send('[DONE]');
+    };
+    const response = streamEvents(write, chatErrorResponse);
+  });
 }
 
 function finishReasonOf({ isEnded }: GeneratedText): string {

@@ -1,7 +1,7 @@
 // Protects loopback servers against DNS rebinding by checking the Host header, in which a foreign web page sends its
 // own domain name.
 
-import { isLoopback } from './address.ts';
+import { isLoopback } from '../environment/address.ts';
 
 /** The reason to reject a request with this Host header, or null. */
 export function foreignHost(host: string | undefined): string | null {
