@@ -1,5 +1,6 @@
 // Sizes the data loader that feeds a GPU: its threads and its prefetch depth. Neither affects any result.
 
+import { tinyClipsMax } from './ffmpeg/ffmpeg-cli.ts';
 import type { Modality } from './modality.ts';
 
 /** Maximum number of CPU cores that one process decodes on. */
@@ -19,6 +20,8 @@ const coresPerThread = { images: 2, videos: 8 } as const;
 /** Queued samples per core, so that no core runs out of work while the compute thread is blocked. */
 const samplesPerCore = 8;
 const blocksAheadMin = 4;
+/** More small clips are queued, up to these bytes per core, so that they fill their ffmpeg runs. */
+const clipBytesPerCore = 2.5 * 2 ** 20;
 
 export interface LoaderInputs {
   readonly modality: Pick<Modality, 'opensFiles' | 'canBeInline'>;
@@ -41,12 +44,18 @@ export function loaderLayout({ modality, cores: available, blockSize, rowBytes }
   const perThread = coresPerThread[modality.opensFiles ? 'videos' : 'images'];
   // Texts get one thread, because each thread would load its own tokenizer, which can take hundreds of megabytes.
   const threads = modality.canBeInline ? 1 : Math.min(threadsMax, Math.ceil(cores / perThread));
-  const wanted = Math.max(blocksAheadMin, Math.ceil((samplesPerCore * cores) / blockSize));
+  const queued = cores * (modality.opensFiles ? clipsPerCore(rowBytes) : samplesPerCore);
+  const wanted = Math.max(blocksAheadMin, Math.ceil(queued / blockSize));
   return {
     threads,
     decoders: Math.ceil(cores / threads),
     blocksAhead: Math.min(wanted, prefetchCapacity(blockSize * rowBytes)),
   };
+}
+
+/** The number of queued clips of this decoded size per core: at most two runs of tiny ones. */
+export function clipsPerCore(clipBytes: number): number {
+  return Math.max(samplesPerCore, Math.min(2 * tinyClipsMax, Math.floor(clipBytesPerCore / clipBytes)));
 }
 
 /** How many items of this size may be prefetched; at least one. */

@@ -2,6 +2,8 @@
 // copy is made before it is read, so the weights do not depend on the cache.
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
+import { clipsPerCore } from '@thaw/tasks/modalities/loader-layout.ts';
 import type { SampleCopies } from '@thaw/tasks/modalities/modality.ts';
 import { type CacheFiller, cacheFiller } from './cache-filler.ts';
 import type { FeatureSourceOptions } from './feature-options.ts';
@@ -29,6 +31,8 @@ export interface Copies extends CacheFiller, Pick<CachedInput, 'loadRows' | 'nee
 
 /** Making copies needs no model, so a CPU trainer too makes many at once. They then share ffmpeg runs. */
 export const copiesAhead = 32;
+/** It makes more tiny copies at once, up to these bytes, because each core takes whole runs of them. */
+const bytesAheadMax = 16 * 2 ** 20;
 
 export function cachedCopies({ key, rowBytes }: Pick<SampleCopies, 'key' | 'rowBytes'>, options: CopyOptions): Copies {
   const level: Level = { key: inputKey(key), name: 'copies', rowBytes, isCopy: true };
@@ -37,7 +41,8 @@ export function cachedCopies({ key, rowBytes }: Pick<SampleCopies, 'key' | 'rowB
     for (const tier of options.store.tiers) await options.wait(verifyWriters(tier, level, refs, options));
   };
   const loading = { level: null, inputLevel: level, routes: [], boundaryFloats: 0, sampleRows: { ...rows, rowBytes } };
-  const { blocksAhead = Math.ceil(copiesAhead / options.blockSize) } = options;
+  const tinyAhead = Math.min(clipsPerCore(rowBytes) * usableCpuCores(), Math.floor(bytesAheadMax / rowBytes));
+  const { blocksAhead = Math.ceil(Math.max(copiesAhead, tinyAhead) / options.blockSize) } = options;
   const filling = { ...options, ...loading, blocksAhead, positionOf: undefined };
   const filler = cacheFiller(level, new ReadAhead(filling), filling, discover);
   return {

@@ -9,8 +9,8 @@ import { decodeClip } from './decode-clip.ts';
 
 test('small or low-bitrate videos share an ffmpeg process, and larger videos are decoded alone', async (context) => {
   const decoding = new ClipDecoding(new DecodingShells(decodingLimits, 1));
-  context.mock.method(decoding.clips, 'submit', ({ isLarge }: BatchedSpan) =>
-    Promise.reject(new Error(isLarge ? 'alone' : 'together')),
+  context.mock.method(decoding.clips, 'submit', ({ size }: BatchedSpan) =>
+    Promise.reject(new Error(size === 'large' ? 'alone' : 'together')),
   );
   const wanted = { height: 8, width: 8, resize: 'squash', frames: 2, framesPerSecond: 2 } as const;
   const mebibyte = 2 ** 20;
@@ -29,12 +29,14 @@ test('small or low-bitrate videos share an ffmpeg process, and larger videos are
 test('all pending clips of a video are decoded in the same batch', () => {
   const wanted = { height: 8, width: 8, resize: 'squash' } as const;
   const batchOf = (names: string, shells: number): string => {
-    const waiting = [...names].map((video) => ({
-      video,
-      wanted,
-      span: { first: 0, frames: 2, framesPerSecond: 2, stream: 0 },
-      isLarge: video === 'L',
-    }));
+    const waiting = [...names].map(
+      (video): BatchedSpan => ({
+        video,
+        wanted,
+        span: { first: 0, frames: 2, framesPerSecond: 2, stream: 0 },
+        size: video === 'L' ? 'large' : /\d/.test(video) ? 'tiny' : 'small',
+      }),
+    );
     return nextClipBatch(waiting, shells)
       .map(({ video }) => video)
       .join('');
@@ -43,6 +45,7 @@ test('all pending clips of a video are decoded in the same batch', () => {
     [batchOf('abab', 1), batchOf('abab', 2), batchOf('LaL', 1), batchOf('aLa', 1), batchOf('abcdefghi', 1)],
     ['aabb', 'aa', 'LL', 'aa', 'abcdefg'],
   );
+  assert.deepEqual([batchOf('0123456789', 4), batchOf('1a2L', 1), batchOf('a1b', 1)], ['0123456789', '12', 'ab']);
 });
 
 test('video durations are read in a batch, and a non-video file gets no duration', async (context) => {

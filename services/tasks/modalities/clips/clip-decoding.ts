@@ -16,10 +16,11 @@ import {
   videosMax,
 } from '../ffmpeg/ffmpeg-cli.ts';
 import { RequestBatcher } from '../ffmpeg/request-batcher.ts';
+import { clipsPerCore } from '../loader-layout.ts';
 import type { Content } from '../modality.ts';
 import { contentKey, lengthOf, withReader } from '../read-content.ts';
 import { type BatchedSpan, type ClipPixels, decodeClipBatch, nextClipBatch } from './decode-batch.ts';
-import { findMoovBox, trackSeconds } from './mp4-index.ts';
+import { findMoovBox, framePixels, trackSeconds } from './mp4-index.ts';
 import { TimelineCache } from './timeline-cache.ts';
 import { isStreamRecording, scannedSeconds, statedSeconds } from './video-duration.ts';
 
@@ -27,6 +28,8 @@ export interface OpenVideo {
   readonly video: Content;
   readonly bytes: number;
   readonly isStream: boolean;
+  /** Whether it is a short MP4 file with small frames. `video` then has its bytes. */
+  readonly isTiny: boolean;
 }
 
 export class ClipDecoding {
@@ -34,7 +37,7 @@ export class ClipDecoding {
   readonly headers: RequestBatcher<Content, VideoHeader>;
   readonly clips: RequestBatcher<BatchedSpan, ClipPixels>;
   readonly timelines: TimelineCache;
-  /** Opens a sample's video. A folder of frames is read into memory. */
+  /** Opens a sample's video. A tiny one, or a folder of frames, is read into memory. */
   readonly open = shared(openVideo);
   /** Returns a file's duration as a player shows it, including any audio after the last frame. Never throws. */
   readonly fileSeconds = shared(
@@ -94,8 +97,20 @@ async function openVideo(content: Content): Promise<OpenVideo> {
   const video = isFrameFolder(content)
     ? await readSampleFile({ file: content, bytes: undefined, content: undefined })
     : content;
-  const [bytes, isStream] = await Promise.all([lengthOf(video), isStreamRecording(video)]);
-  return { video, bytes, isStream };
+  const bytes = await lengthOf(video);
+  // Another format fails to parse, and a file that cannot be read is reported when it is decoded.
+  const tiny = bytes <= tinyVideo.bytesMax ? await readIfTiny(video, bytes).catch(() => null) : null;
+  return { video: tiny ?? video, bytes, isStream: await isStreamRecording(tiny ?? video), isTiny: tiny !== null };
+}
+
+/** Decoding such a video takes less time than starting ffmpeg, and about a megabyte of memory. */
+const tinyVideo = { bytesMax: 2 ** 17, pixelsMax: 160 * 160 };
+
+async function readIfTiny(video: Content, bytes: number): Promise<Uint8Array | null> {
+  const whole = video instanceof Uint8Array ? video : await withReader(video, (read) => read(0, bytes));
+  const movie = await withReader(whole, findMoovBox);
+  const pixels = movie && framePixels(movie);
+  return pixels && pixels <= tinyVideo.pixelsMax ? whole : null;
 }
 
 function indexedSeconds(video: Content): Promise<number | null> {
@@ -109,8 +124,10 @@ function indexedSeconds(video: Content): Promise<number | null> {
 
 export const clipDecoding = new ClipDecoding(decodingShells);
 
-/** The useful number of concurrent clip requests: the next batch fills while the current one is decoded. */
-export const clipConcurrency = 2 * videosMax * decodeConcurrency;
+/** The useful number of concurrent requests for clips of this size: the next batch fills while the current one is decoded. */
+export function clipConcurrency(clipBytes: number): number {
+  return Math.max(2 * videosMax, clipsPerCore(clipBytes)) * decodeConcurrency;
+}
 
 /** Reads the headers of several files in one ffmpeg run, which stops at the first file without a valid header. */
 async function readHeaderBatch(

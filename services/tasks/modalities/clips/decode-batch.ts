@@ -3,8 +3,15 @@
 // that misses the start time, and any clip batched with a video that is corrupt or changes its resolution.
 
 import { groupBy } from '@thaw/common/data/group-by.ts';
-import { type DecodingShell, outputTarget } from '../ffmpeg/decoding-shell.ts';
-import { inputLogsOf, loggedTimestamps, logOptions, videoStreamsOf, videosMax } from '../ffmpeg/ffmpeg-cli.ts';
+import { type DecodingShell, outputTarget, stderrLengthMax } from '../ffmpeg/decoding-shell.ts';
+import {
+  inputLogsOf,
+  loggedTimestamps,
+  logOptions,
+  tinyClipsMax,
+  videoStreamsOf,
+  videosMax,
+} from '../ffmpeg/ffmpeg-cli.ts';
 import { contentKey } from '../read-content.ts';
 import type { FrameGeometry } from './clip-frames.ts';
 import { frameBytesOf, pixelsOut } from './frame-size.ts';
@@ -19,6 +26,7 @@ import {
   seekOptions,
   trimFilters,
 } from './seek.ts';
+import { stackSize, unstacked } from './stacked-frames.ts';
 import { dropFrameOptions } from './unneeded-frames.ts';
 
 /** The frames of a clip, in the requested pixel format. */
@@ -40,24 +48,32 @@ const continuousFormats = /^\[info\] Input #\d+, (mov|matroska|avi),/;
 /** BT.2020 video may be HDR even if the header declares no HDR transfer function. */
 const possiblyHdr = /\bbt2020\b/;
 
+/**
+ * All videos of a run are in memory at once. A large video shares no run with others, and a small one with as many as the
+ * shell has descriptors for. Tiny ones are the bytes of MP4 files, and are packed into one file.
+ */
+export type VideoSize = 'tiny' | 'small' | 'large';
+
 export interface BatchedSpan extends ClipRequest {
-  /** A large video shares no run with others, because all videos of a run are in memory at once. */
-  readonly isLarge: boolean;
+  readonly size: VideoSize;
 }
 
 /** Limits of a run. Its filter graph must fit in one command-line argument of 128 KiB. */
-const [spansMax, largeInputsMax] = [128, 4];
+const spansMax = 128;
+const inputsMax = { tiny: tinyClipsMax, small: videosMax, large: 4 } as const;
 
-/** Chooses the spans of the next run: all that wait for the first video, and those of further small videos. */
+/** Chooses the spans of the next run: all that wait for the first video, and those of further videos of its size. */
 export function nextClipBatch(waiting: readonly BatchedSpan[], shells: number): BatchedSpan[] {
-  const videos = [...groupBy(waiting, ({ video }) => contentKey(video)).values()];
-  const [first = [], ...others] = videos.slice(0, Math.ceil(videos.length / shells));
-  const isLarge = (spans: readonly BatchedSpan[]): boolean => spans.some((span) => span.isLarge);
-  if (isLarge(first)) return inputsOf(first).slice(0, largeInputsMax).flat().slice(0, spansMax);
-  let inputs = inputsOf(first).slice(0, videosMax);
+  const { size } = waiting[0] as BatchedSpan;
+  const alike = waiting.filter((span) => span.size === size);
+  const videos = [...groupBy(alike, ({ video }) => contentKey(video)).values()];
+  // Dividing a few tiny videos among the shells would mostly start processes.
+  const share = { tiny: videos.length, small: Math.ceil(videos.length / shells), large: 1 }[size];
+  const [first = [], ...others] = videos.slice(0, share);
+  let inputs = inputsOf(first).slice(0, inputsMax[size]);
   for (const spans of others) {
     const more = [...inputs, ...inputsOf(spans)];
-    if (isLarge(spans) || more.length > videosMax || more.flat().length > spansMax) break;
+    if (more.length > inputsMax[size] || more.flat().length > spansMax) break;
     inputs = more;
   }
   return inputs.flat().slice(0, spansMax);
@@ -80,11 +96,13 @@ function inputsOf<Request extends ClipRequest>(requests: readonly Request[]): Re
 /** Decodes a batch. A null entry must be decoded individually; an empty array means that all of them must. */
 export async function decodeClipBatch(
   shell: DecodingShell,
-  requests: readonly ClipRequest[],
+  requests: readonly BatchedSpan[],
 ): Promise<readonly (ClipPixels | null)[]> {
   const inputs = inputsOf(requests);
   const starts = inputs.map(([first]) => first as ClipRequest);
-  await shell.setInputs(...starts.map(({ video }) => video));
+  const videos = starts.map(({ video }) => video);
+  const isPacked = requests.every(({ size }) => size === 'tiny') && videos.every((one) => one instanceof Uint8Array);
+  await (isPacked ? shell.packInputs(videos) : shell.setInputs(...videos));
   const inputOptions = await Promise.all(
     starts.map(async ({ video, span: { first } }, input) => [
       ...(await dropFrameOptions(video, inputs[input]?.map(({ span }) => span) ?? [])),
@@ -103,11 +121,11 @@ export async function decodeClipBatch(
   ]);
   const filters = ['-y', '-filter_complex_threads', '1', '-filter_complex', graph];
   const options = [...logOptions, ...inputOptions.flat(), ...filters, ...outputOptions];
-  const decoded = await shell.run(options, { seconds: batchTimeoutSeconds });
+  const stderrBytes = inputs.length * stderrLengthMax;
+  const decoded = await shell.run(options, { seconds: batchTimeoutSeconds, stderrBytes });
   if (!isFlawless(decoded)) return [];
   const { output, stderr } = decoded;
-  const outputs = await Promise.all(formats.map((_, i) => (i === 0 ? output : shell.readOutput(i))));
-  const pixelsOf = new Map(formats.flatMap((spans, i) => splitOutput(outputs[i] as Buffer, spans)));
+  const pixelsOf = new Map(formats.flatMap((spans, i) => splitOutput(i === 0 ? output : shell.takeOutput(i), spans)));
   const headers = inputLogsOf(stderr);
   const seeks = starts.map(({ span }) => span.first > 0);
   return requests.map((request, id) => {
@@ -134,20 +152,34 @@ type SpanGroups = readonly (readonly ClipRequest[])[];
 
 /** Splits each input among its spans, and concatenates the spans of each frame format to one output. */
 function filterGraph(inputs: SpanGroups, requests: readonly ClipRequest[], formats: SpanGroups): string {
-  const splits = inputs.map((spans, input) => {
-    const outputs = spans.map((request) => `[video${requests.indexOf(request)}]`);
-    return `[${input}:V:0]split=${spans.length}${outputs.join('')}`;
-  });
-  const chains = requests.map(({ wanted, span }, id) => {
+  const chainOf = (request: ClipRequest): string => {
+    const [{ wanted, span }, id] = [request, requests.indexOf(request)];
     const frames = frameFilters(wanted, span, trimFilters(span, id), id);
-    const padFilters = `tpad=stop=${span.frames}:color=${missingFrameColor},trim=end_frame=${span.frames}`;
-    return `[video${id}]${frames},${padFilters},setsar=1[clip${id}]`;
+    const [color, size] = [
+      `color=${missingFrameColor}`,
+      stackSizeOf(formats.find((all) => all.includes(request)) ?? []),
+    ];
+    const padded =
+      size > 1 ? `tile=1x${size}:${color}` : `tpad=stop=${span.frames}:${color},trim=end_frame=${span.frames}`;
+    return `${frames},${padded},setsar=1[clip${id}]`;
+  };
+  const chains = inputs.flatMap((spans, input) => {
+    if (spans.length === 1) return spans.map((request) => `[${input}:V:0]${chainOf(request)}`);
+    const labels = spans.map((request) => `[video${requests.indexOf(request)}]`);
+    const split = `[${input}:V:0]split=${spans.length}${labels.join('')}`;
+    return [split, ...spans.map((request, i) => `${labels[i]}${chainOf(request)}`)];
   });
   const concats = formats.map((spans, i) => {
     const clips = spans.map((request) => `[clip${requests.indexOf(request)}]`);
     return `${clips.join('')}concat=n=${spans.length}[clips${i}]`;
   });
-  return [...splits, ...chains, ...concats].join(';');
+  return [...chains, ...concats].join(';');
+}
+
+/** The spans of one output can be stacked if they have the same length. */
+function stackSizeOf(spans: readonly ClipRequest[]): number {
+  const { wanted, span } = spans[0] as ClipRequest;
+  return spans.every((other) => other.span.frames === span.frames) ? stackSize(wanted, span.frames) : 1;
 }
 
 /** Returns whether every pixel of a frame has the marker color. In YUV, any uniform brightness counts as the marker. */
@@ -158,11 +190,12 @@ function mayBeMissing(frame: Buffer, { yuv, height, width }: FrameGeometry): boo
 
 /** Pairs each span with its frames. Returns nothing if the output has another length than all spans together. */
 function splitOutput(output: Buffer, spans: readonly ClipRequest[]): [ClipRequest, Buffer][] {
+  const size = stackSizeOf(spans);
   let end = 0;
   const parts = spans.map((request): [ClipRequest, Buffer] => {
     const start = end;
     end += request.span.frames * frameBytesOf(request.wanted);
-    return [request, output.subarray(start, end)];
+    return [request, unstacked(output.subarray(start, end), request.wanted, size)];
   });
   return end === output.length ? parts : [];
 }

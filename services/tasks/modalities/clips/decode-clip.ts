@@ -12,11 +12,11 @@ import type { Content } from '../modality.ts';
 import { withReader } from '../read-content.ts';
 import { type ClipDecoding, clipDecoding } from './clip-decoding.ts';
 import type { ClipFrames } from './clip-frames.ts';
-import type { ClipPixels } from './decode-batch.ts';
+import type { ClipPixels, VideoSize } from './decode-batch.ts';
 import { decodePackets, type SpanFrames } from './decode-packets.ts';
 import { frameBytesOf } from './frame-size.ts';
 import { hdrToSrgb, hdrTransferOf } from './hdr-to-srgb.ts';
-import { sampleTimes, spansOf } from './sampling.ts';
+import { sampleTimes, spansOf, totalFrames } from './sampling.ts';
 import { type ClipSpan, decodeFramesAt } from './seek.ts';
 import { decodedSeconds, requireWhole, scannedSeconds } from './video-duration.ts';
 
@@ -47,13 +47,14 @@ export async function decodeFrames(
   wanted: ClipFrames,
   decoding: ClipDecoding = clipDecoding,
 ): Promise<ClipPixels> {
-  const { video, bytes, isStream } = await decoding.open(content);
+  const { video, bytes, isStream, isTiny } = await decoding.open(content);
   if (bytes === 0) throw new BadSample('the file is empty');
   try {
     const fileSeconds = await fileSecondsFor(video, { timeRange, wanted, decoding });
     const canSeek = !wanted.concealsDamage && (!isStream || (await decoding.timelines.isSeekable(video)));
     const clip = { video, timeRange: { ...timeRange, fileSeconds }, wanted, decoding, canSeek };
-    const batched = canSeek ? await decodeBatched(clip, !isSmall(bytes, fileSeconds)) : null;
+    const size = isTiny && hasFewBytes(wanted) ? 'tiny' : isSmall(bytes, fileSeconds) ? 'small' : 'large';
+    const batched = canSeek ? await decodeBatched(clip, size) : null;
     return batched ?? (await decoding.shells.use((shell) => decodeSingle(shell, clip)));
   } catch (thrown) {
     throw thrown instanceof BadSample ? ((await wrongFileTypeError(video)) ?? thrown) : thrown;
@@ -84,13 +85,13 @@ async function fileSecondsFor(
 /** Returns null if the clip must be decoded on its own. */
 async function decodeBatched(
   { video, timeRange, wanted, decoding }: Clip,
-  isLarge: boolean,
+  size: VideoSize,
 ): Promise<ClipPixels | null> {
   const last = timeRange.end ?? timeRange.fileSeconds;
   if (typeof last !== 'number') return null;
   const found = await Promise.all(
     spansOf(timeRange, last, wanted).map((span) =>
-      decoding.clips.submit({ video, wanted, span: { ...span, stream: 0 }, isLarge }),
+      decoding.clips.submit({ video, wanted, span: { ...span, stream: 0 }, size }),
     ),
   );
   if (!found.every((one) => one !== null)) return null;
@@ -111,6 +112,13 @@ const smallBytesPerSecond = 2 ** 18;
 
 function isSmall(bytes: number, seconds: FileSeconds | undefined): boolean {
   return bytes <= smallBytes || (typeof seconds === 'number' && bytes <= seconds * smallBytesPerSecond);
+}
+
+/** A run holds all its frames in memory, so a tiny video that is enlarged a lot counts as a small one. */
+const tinyClipBytesMax = 2 ** 19;
+
+function hasFewBytes(wanted: ClipFrames): boolean {
+  return totalFrames(wanted) * frameBytesOf(wanted) <= tinyClipBytesMax;
 }
 
 async function decodeSingle(shell: DecodingShell, clip: Clip): Promise<ClipPixels> {

@@ -72,7 +72,8 @@ function boxIn(parent: Buffer, ...types: string[]): Buffer {
   }, parent);
 }
 
-/** Byte offsets of the child boxes in a video sample description, and of the handler type in `hdlr`. */
+/** Byte offsets of the frame size and the child boxes in a video sample description, and of the handler type in `hdlr`. */
+const frameSizeStart = 24;
 const descriptionStart = 78;
 const handlerStart = 8;
 
@@ -111,6 +112,15 @@ export function trackSeconds(movie: Buffer): number | null {
       ? sumOf(edits.map((edit) => edit.seconds)) - fileDelayOf(movie)
       : ticks / ticksPerSecond(boxIn(track, 'mdia', 'mdhd'));
   return seconds > 0 && Number.isFinite(seconds) ? seconds : null;
+}
+
+/** Returns the pixels per frame that the index states, or null unless the file has exactly one video. */
+export function framePixels(movie: Buffer): number | null {
+  const track = onlyVideo(movie);
+  if (!track) return null;
+  const descriptions = boxIn(track, 'mdia', 'minf', 'stbl', 'stsd').subarray(8);
+  const size = boxAt(descriptions, 0, descriptions.length).start + frameSizeStart;
+  return descriptions.readUInt16BE(size) * descriptions.readUInt16BE(size + 2);
 }
 
 /** Reads the time scale of an `mvhd` or `mdhd` box. */

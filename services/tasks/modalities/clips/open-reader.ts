@@ -11,13 +11,6 @@ import { type ClipTimeRange, clipDecoder, decodeClip } from './decode-clip.ts';
 import { type ClipSampling, totalFrames } from './sampling.ts';
 import { type ClipSettings, clipRules } from './settings.ts';
 
-/** Options shared by all clip readers. */
-const readerOptions = {
-  atOnce: decodeConcurrency,
-  smallAtOnce: clipConcurrency,
-  opensFiles: true,
-} satisfies Partial<RowReader>;
-
 /** Only center sampling uses the file's cached duration. */
 function durationOptions({ sampling }: ClipSampling): Pick<RowReader, 'secondsOf'> {
   return sampling ? {} : { secondsOf: clipDecoding.fileSeconds };
@@ -28,11 +21,14 @@ type ResolvedClips = Omit<ResolvedSamples<ClipSettings, ClipAugmentation>, 'warn
 export function openClipReader({ settings, augment, copyRecipe }: ResolvedClips): RowReader {
   const { height, width, resize, cropFraction = 1, frames, framesPerSecond, sampling, segments } = settings;
   const timing = [frames, framesPerSecond, ...(sampling ? [sampling, segments] : [])];
+  const rowBytes = totalFrames(settings) * height * width * 3;
   return {
     // The cache key covers only the RGB bytes. Scale, mean and channel order apply in the conversion to floats.
     key: JSON.stringify([clipRules, clipDecoder, height, width, resize, cropFraction, ...timing]),
-    rowBytes: totalFrames(settings) * height * width * 3,
-    ...readerOptions,
+    rowBytes,
+    atOnce: decodeConcurrency,
+    smallAtOnce: clipConcurrency(rowBytes),
+    opensFiles: true,
     ...durationOptions(settings),
     copies: clipCopies(settings, augment, copyRecipe),
     async read({ bytes, timeRange: sampleRange, fileSeconds, framing, concealsDamage }, randomStream) {

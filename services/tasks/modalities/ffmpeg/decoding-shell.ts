@@ -3,16 +3,16 @@
 // shell starts ffmpeg in half a millisecond instead.
 
 import { type ChildProcess, spawn } from 'node:child_process';
+import { readFileSync, unlinkSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { FileRange } from '@thaw/common/data/sample-file.ts';
 import { BadSample, DecoderLimitExceeded } from '@thaw/common/errors/bad-sample.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Content } from '../modality.ts';
-import { expandInput, firstErrorOf, firstVideoFd } from './ffmpeg-cli.ts';
+import { expandInput, firstErrorOf, firstVideoFd, type VideoInput } from './ffmpeg-cli.ts';
 import { guardMemory } from './memory-guard.ts';
 
 export interface DecodingLimits {
@@ -43,7 +43,7 @@ export interface RunLimits {
 /**
  * Maximum length of the captured stderr. It is generous because file metadata, such as a title, precedes the errors.
  */
-const stderrLengthMax = 65_536;
+export const stderrLengthMax = 65_536;
 
 /**
  * The shell script. For each input line it sources the file `run` and prints the exit status. ffmpeg receives the
@@ -82,7 +82,7 @@ const lacksThreads = /Resource temporarily unavailable|pthread_create/;
 const lacksMemory = /Cannot allocate memory|[Oo]ut of memory|get_buffer\(\) failed/;
 const isCrash = (status: number): boolean => status === statuses.segmentation || status === statuses.abort;
 
-/** Where ffmpeg must write a run's output number `index`. run() returns the first one, and readOutput() the others. */
+/** Where ffmpeg must write a run's output number `index`. run() returns the first one, and takeOutput() the others. */
 export function outputTarget(index: number): string {
   return index === 0 ? 'pipe:1' : `output${index}`;
 }
@@ -93,7 +93,7 @@ export class DecodingShell {
   readonly #shell: ChildProcess;
   readonly #pipes: readonly [requests: Socket, statuses: Socket, lifeline: Socket];
   /** Locations of the videos: temporary copies, or read-only files or byte ranges of files. */
-  #videos: readonly (string | FileRange)[] = [];
+  #videos: readonly VideoInput[] = [];
   #hasEnded = false;
   /** Receives the run's exit status, or null if the shell has exited. */
   #onExit: (status: number | null) => void = () => undefined;
@@ -147,13 +147,24 @@ export class DecodingShell {
     );
   }
 
+  /** Like setInputs(), for any number of MP4 files that are not empty. A run fails on any other format. */
+  async packInputs(videos: readonly Uint8Array[]): Promise<void> {
+    this.#requireUsable();
+    await writeFile(path.join(this.#folder, 'videos'), Buffer.concat(videos));
+    let end = 0;
+    this.#videos = videos.map(({ length: bytes }) => {
+      end += bytes;
+      return { file: 'videos', offset: end - bytes, bytes, isPacked: true };
+    });
+  }
+
   /**
-   * Stores data that Thaw has made itself, and returns the input options for each. Their number is not limited by the
-   * descriptors. The run must name their format, so that ffmpeg does not probe them for a playlist.
+   * Stores inputs that Thaw has made itself, each from its parts, and returns the options for each. Their number is not
+   * limited by the descriptors. The run must name their format, so that ffmpeg does not probe them for a playlist.
    */
-  async setOwnInputs(contents: readonly Uint8Array[]): Promise<string[][]> {
+  async setOwnInputs(contents: readonly (readonly Uint8Array[])[]): Promise<string[][]> {
     await this.setInputs();
-    const written = contents.map((content, i) => writeFile(path.join(this.#folder, `video${i}`), content));
+    const written = contents.map((parts, i) => writeFile(path.join(this.#folder, `video${i}`), Buffer.concat(parts)));
     await Promise.all(written);
     return contents.map((_, i) => ['-protocol_whitelist', 'file', '-i', `video${i}`]);
   }
@@ -162,7 +173,9 @@ export class DecodingShell {
   async run(options: readonly string[], limits: RunLimits = {}): Promise<Decoded> {
     const { seconds = this.#limits.seconds, stderrBytes = stderrLengthMax } = limits;
     this.#requireUsable();
-    const files = this.#videos.map((video) => (typeof video === 'string' ? video : video.file));
+    const files = this.#videos.flatMap((video) =>
+      typeof video === 'string' ? video : video.isPacked ? [] : video.file,
+    );
     const redirections = files.map((file, i) => `${firstVideoFd + i}<${quoted(file)}`);
     const words = options.flatMap((option) => expandInput(option, this.#videos));
     const script = `exec ${redirections.join(' ')}\nexec "$1" ${words.map(quoted).join(' ')}`;
@@ -179,9 +192,15 @@ export class DecodingShell {
     return { output, succeeded: status === 0, stderr };
   }
 
-  /** Reads a further output of the latest run, which must have succeeded. */
-  readOutput(index: number): Promise<Buffer> {
-    return this.#read(outputTarget(index));
+  /**
+   * Reads and deletes a further output of the latest run, which must have succeeded. A run has many small ones, for
+   * which the thread pool would cost more than the reads, and ext4 writes a file to the disk if it is overwritten.
+   */
+  takeOutput(index: number): Buffer {
+    const file = path.join(this.#folder, outputTarget(index));
+    const output = readFileSync(file);
+    unlinkSync(file);
+    return output;
   }
 
   /** Returns the script's exit status. */

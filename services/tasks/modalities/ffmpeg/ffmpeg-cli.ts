@@ -10,6 +10,8 @@ import { durationText } from '@thaw/common/text/number-text.ts';
  */
 export const firstVideoFd = 3;
 export const videosMax = 7;
+/** The maximum number of tiny clips in a run. Starting ffmpeg is then less than a tenth of the run's CPU time. */
+export const tinyClipsMax = 32;
 
 /** Options that select the log format that the parsers in this file expect. */
 export const logOptions = ['-nostdin', '-hide_banner', '-nostats', '-v', 'repeat+level+info'];
@@ -28,12 +30,15 @@ export function inputPlaceholder(video = 0, part?: VideoPart): readonly string[]
   return [`video:${video}${part ? `:${part.offset}:${part.bytes ?? ''}` : ''}`];
 }
 
+/** A video's file, or a byte range of one. A packed video is an MP4 file that ffmpeg opens by name, without a descriptor. */
+export type VideoInput = string | (FileRange & { readonly isPacked?: true });
+
 /**
- * Expands such a placeholder, and keeps any other option. The input is a file descriptor or a byte range of one. The
- * protocol whitelist prevents a playlist from opening other files.
+ * Expands such a placeholder, and keeps any other option. The whitelists prevent a playlist from opening other files:
+ * they allow either no file name, or only the MP4 demuxer.
  */
-export function expandInput(option: string, videos: readonly (string | FileRange)[]): readonly string[] {
-  const [, number, partOffset, partBytes] = /^video:(\d)(?::(\d+):(\d*))?$/.exec(option) ?? [];
+export function expandInput(option: string, videos: readonly VideoInput[]): readonly string[] {
+  const [, number, partOffset, partBytes] = /^video:(\d+)(?::(\d+):(\d*))?$/.exec(option) ?? [];
   const video = videos[Number(number)];
   if (video === undefined) return [option];
   const file = ['-fd', String(firstVideoFd + Number(number))];
@@ -42,7 +47,10 @@ export function expandInput(option: string, videos: readonly (string | FileRange
   const { offset, bytes } = typeof video === 'string' ? { offset: 0, bytes: 0 } : video;
   const start = offset + Number(partOffset ?? 0);
   const end = partBytes ? start + Number(partBytes) : offset + bytes;
-  return ['-protocol_whitelist', 'fd,subfile', ...file, '-i', `subfile,,start,${start},end,${end},,:fd:`];
+  const range = `subfile,,start,${start},end,${end},,:`;
+  return typeof video !== 'string' && video.isPacked
+    ? ['-protocol_whitelist', 'file,subfile', '-format_whitelist', 'mov', '-i', `${range}${video.file}`]
+    : ['-protocol_whitelist', 'fd,subfile', ...file, '-i', `${range}fd:`];
 }
 
 /** Options that make the output bitwise identical on every CPU. */

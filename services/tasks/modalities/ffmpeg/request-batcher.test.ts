@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { DecodingShell } from './decoding-shell.ts';
 import type { DecodingShells } from './decoding-shells.ts';
 import { RequestBatcher } from './request-batcher.ts';
@@ -22,6 +23,22 @@ test('concurrent video decoding requests are split into small batches across the
   const asked = Array.from({ length: 17 }, (_, i) => i);
   assert.deepEqual(await Promise.all(asked.map((one) => work.submit(one))), asked.map((one) => 10 * one)); // biome-ignore format: one line
   assert.deepEqual(runs.map(({ length }) => length), [7, 5, 3, 1, 1]); // biome-ignore format: one line
+});
+
+test('requests that keep arriving share a run', async () => {
+  const runs: number[] = [];
+  const work = new RequestBatcher<number, number>(shells(1), async (_shell, requests) => {
+    runs.push(requests.length);
+    return requests;
+  });
+  const results = [work.submit(0)];
+  // Timers of one duration fire in order, so each request arrives in another pause.
+  for (const request of [1, 2, 3]) {
+    const later = delay(4);
+    results.push(work.submit(request));
+    await later;
+  }
+  assert.deepEqual([await Promise.all(results), runs], [[0, 1, 2, 3], [4]]);
 });
 
 test('when a batch of decoding requests throws, each caller gets null so that it can retry individually', async () => {

@@ -42,7 +42,7 @@ async function makeCopy({ bytes, timeRange }: Sample, format: CopyFormat, recipe
     const { sampling, grid } =
       shiftedUntil === undefined ? middleFrames(format.clip) : shiftedFrames(format.clip, shiftedUntil - start);
     const stored = { ...storedSize(format, aspectRatio), ...sampling, resize: 'squash', yuv: recipe.yuv } as const;
-    return { ...(await decodeFrames(bytes, range, stored)), grid, stored };
+    return { ...(await decodeFrames(video, range, stored)), grid, stored };
   };
   const decodeShifted = async (statedEnd: number) => {
     const frames = await decode(timeRange, statedEnd);

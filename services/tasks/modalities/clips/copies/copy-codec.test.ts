@@ -22,7 +22,7 @@ for (const [verb, work] of [
   ['decodes', () => decodeCopy(copy, stored, recipe)],
 ] as const) {
   for (const [when, crashes, expected] of [
-    ['one clip', (options: string) => /48[x:]48|w=48/.test(options), 'a bad sample'],
+    ['one clip', (options: string) => /48x|48:48|w=48/.test(options), 'a bad sample'],
     ['any clip', () => true, "the machine's error"],
     ['its first clip only', (_: string, run: number) => run === 0, 'no error'],
   ] as const) {

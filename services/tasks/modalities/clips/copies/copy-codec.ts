@@ -1,19 +1,23 @@
 // Encodes frames as a compact copy, and decodes views of it. A copy is a line of JSON, a raw H.264 stream, and zeros up
 // to its format's size. The same frames give the same bytes, whatever the CPU's vector instructions.
 
+import { groupBy } from '@thaw/common/data/group-by.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import type { DecodingShell } from '../../ffmpeg/decoding-shell.ts';
 import { outputTarget } from '../../ffmpeg/decoding-shell.ts';
 import { decodingShells } from '../../ffmpeg/decoding-shells.ts';
-import { bitexactOptions, firstErrorOf, logOptions, strictOptions } from '../../ffmpeg/ffmpeg-cli.ts';
+import { bitexactOptions, firstErrorOf, logOptions, strictOptions, tinyClipsMax } from '../../ffmpeg/ffmpeg-cli.ts';
 import { RequestBatcher } from '../../ffmpeg/request-batcher.ts';
 import type { ClipFrames } from '../clip-frames.ts';
 import { frameBytesOf, pixelsOut, resizeFilters, sharpScaling } from '../frame-size.ts';
 import { type HdrTransfer, hdrToSrgb } from '../hdr-to-srgb.ts';
 import { totalFrames } from '../sampling.ts';
+import { stacked, stackSize } from '../stacked-frames.ts';
 import { type ColorSpace, colorFilters, colorSpaceOf } from './color-space.ts';
 import { type ViewGrid, viewAt } from './copy-layout.ts';
 import { type CopyRecipe, defaultCopyRecipe } from './copy-recipe.ts';
+import { type CopyStream, copyStreamOf } from './copy-stream.ts';
 
 export interface CopyHeader {
   readonly grid: ViewGrid;
@@ -44,26 +48,28 @@ export async function encodeCopy(content: CopyContent): Promise<Uint8Array> {
   return (await encoder.submit(content)) ?? blamingContent(() => encodeAlone(content));
 }
 
-/** Starting ffmpeg takes as long as encoding ten small clips, so those share a run. Each has its own encoder. */
-const runLimits = { clipsMin: 7, clipsMax: 32, encodedBytes: 2 ** 21, viewBytes: 5 * 2 ** 20 };
+/** Small clips share a run, up to these bytes of frames. Each has its own encoder, whose rate control has no history. */
+const runBytesMax = { encoded: 2 ** 21, viewed: 5 * 2 ** 20 };
+/** A queue is divided among the shells only into runs of at least this many clips, or of this share of a run's bytes. */
+const dividedRunMin = { clips: 7, share: 0.75 };
 
 const encoder = new RequestBatcher<CopyContent, Uint8Array>(
   decodingShells,
   (shell, contents) => encodeClips(shell, contents, 1),
-  (waiting, shells) => nextRun(waiting, shells, ({ pixels }) => pixels.length / runLimits.encodedBytes),
+  (waiting, shells) => nextRun(waiting, shells, ({ pixels }) => pixels.length / runBytesMax.encoded),
 );
 
-/** The first request, and those after it whose shares of a run add up to at most 1. A long queue is divided among the shells. */
+/** The first request, and those after it whose shares of a run add up to at most 1. */
 function nextRun<Request>(
   waiting: readonly Request[],
   shells: number,
   shareOf: (request: Request) => number,
 ): Request[] {
-  const clips = Math.min(runLimits.clipsMax, Math.max(runLimits.clipsMin, Math.ceil(waiting.length / shells)));
+  const divided = Math.max(dividedRunMin.clips, Math.ceil(waiting.length / shells));
   let total = 0;
-  return waiting.slice(0, clips).filter((request, i) => {
+  return waiting.slice(0, tinyClipsMax).filter((request, i) => {
     total += shareOf(request);
-    return i === 0 || total <= 1;
+    return i === 0 || total <= (i < divided ? 1 : dividedRunMin.share);
   });
 }
 
@@ -79,38 +85,53 @@ function encodeAlone(content: CopyContent): Promise<Uint8Array> {
 
 /** Aims at `share` of each copy's room. A clip that does not fit gets null. */
 async function encodeClips(shell: DecodingShell, contents: readonly CopyContent[], share: number) {
-  const inputs = await shell.setOwnInputs(contents.map(({ pixels }) => pixels));
-  const clips = contents.map(({ header, stored, bytes, recipe }) => {
-    const copy = Buffer.alloc(bytes);
-    return { stored, recipe, copy, start: copy.write(`${JSON.stringify(header)}\n`) };
+  const clips = contents.map((content, index) => {
+    const copy = Buffer.alloc(content.bytes);
+    return { ...content, index, copy, start: copy.write(`${JSON.stringify(content.header)}\n`) };
+  });
+  // Clips of one shape share an input, because each input costs three threads.
+  const shapes = groupBy(clips, ({ stored, recipe }) =>
+    [stored.width, stored.height, totalFrames(stored), recipe.yuv.format].join(),
+  );
+  const groups = [...shapes.values()].map((alike) => {
+    const { stored, recipe } = alike[0] as CopyContent;
+    const [geometry, frames] = [{ ...stored, yuv: recipe.yuv }, totalFrames(stored)];
+    return { alike, geometry, frames, stack: stackSize(geometry, frames) };
+  });
+  const inputs = await shell.setOwnInputs(
+    groups.map(({ alike, geometry, stack }) => alike.map(({ pixels }) => stacked(pixels, geometry, stack))),
+  );
+  const graph = groups.map(({ alike, frames, stack }, i) => {
+    const parts = alike.map(({ index }) => ({ label: `[clip${index}]`, frames }));
+    return `[${i}:v]${stack > 1 ? `untile=1x${stack},` : ''}${divisionFilter(parts)}`;
   });
   const output = await runOnCopies(shell, [
-    ...['-y', '-filter_threads', '1'],
-    ...clips.flatMap(({ stored: { width, height }, recipe: { yuv } }, i) => [
-      ...[
-        '-f',
-        'rawvideo',
-        '-pix_fmt',
-        yuv.format,
-        '-s',
-        `${width}x${height}`,
-        '-r',
-        String(frameRate),
-        ...(inputs[i] as string[]),
-      ],
+    ...groups.flatMap(({ geometry: { width, height, yuv }, stack }, i) => [
+      ...['-f', 'rawvideo', '-pix_fmt', yuv.format, '-s', `${width}x${height * stack}`],
+      ...['-r', `${frameRate}/${stack}`, ...(inputs[i] as string[])],
     ]),
-    ...clips.flatMap(({ stored, recipe, copy, start }, i) => [
-      ...['-map', `${i}:v`, ...encoderOptions(stored, share * (copy.length - start), recipe), outputTarget(i)],
+    ...['-y', '-filter_complex_threads', '1', '-filter_complex', graph.join(';')],
+    ...clips.flatMap(({ stored, recipe, copy, start, index }) => [
+      ...['-map', `[clip${index}]`, '-fps_mode', 'passthrough'],
+      ...[...encoderOptions(stored, share * (copy.length - start), recipe), outputTarget(index)],
     ]),
   ]);
-  return Promise.all(
-    clips.map(async ({ copy, start }, i) => {
-      const stream = i === 0 ? output : await shell.readOutput(i);
-      if (stream.length > copy.length - start) return null;
-      copy.set(stream, start);
-      return copy;
-    }),
-  );
+  return clips.map(({ copy, start, index }) => {
+    const stream = index === 0 ? output : shell.takeOutput(index);
+    if (stream.length > copy.length - start) return null;
+    copy.set(stream, start);
+    return copy;
+  });
+}
+
+/** Returns a filter that divides a stream into consecutive parts, with its output labels. */
+function divisionFilter(parts: readonly { readonly label: string; readonly frames: number }[]): string {
+  let end = 0;
+  const ends = parts.slice(0, -1).map(({ frames }) => {
+    end += frames;
+    return end;
+  });
+  return `${ends.length > 0 ? `segment=frames=${ends.join('|')}` : 'null'}${parts.map(({ label }) => label).join('')}`;
 }
 
 function encoderOptions(stored: ClipFrames, bytes: number, recipe: CopyRecipe): string[] {
@@ -127,7 +148,7 @@ function encoderOptions(stored: ClipFrames, bytes: number, recipe: CopyRecipe): 
 
 interface View {
   readonly header: CopyHeader;
-  readonly stream: Uint8Array;
+  readonly stream: CopyStream;
   readonly wanted: ClipFrames;
   readonly recipe: CopyRecipe;
 }
@@ -137,7 +158,7 @@ const batcher = new RequestBatcher<View, Buffer>(decodingShells, decodeViews, (w
   const alike = waiting.filter(({ wanted }) => wanted.height === height && wanted.width === width);
   // Up to four views of any size share a run.
   return nextRun(alike, shells, ({ wanted }) =>
-    Math.min(1 / 4, (totalFrames(wanted) * frameBytesOf(wanted)) / runLimits.viewBytes),
+    Math.min(1 / 4, (totalFrames(wanted) * frameBytesOf(wanted)) / runBytesMax.viewed),
   );
 });
 
@@ -152,32 +173,53 @@ export async function decodeCopy(copy: Uint8Array, wanted: ClipFrames, recipe: C
 function viewOf(copy: Uint8Array, wanted: ClipFrames, recipe: CopyRecipe): View {
   const start = copy.indexOf(0x0a) + 1;
   const header = JSON.parse(new TextDecoder().decode(copy.subarray(0, start))) as CopyHeader;
-  // H.264 allows any number of zeros after a frame.
-  return { header, stream: copy.subarray(start), wanted, recipe };
+  return { header, stream: copyStreamOf(copy.subarray(start)), wanted, recipe };
 }
 
 function decodeAlone(view: View): Promise<Buffer> {
   return decodingShells.use(async (shell) => (await decodeViews(shell, [view]))[0] as Buffer);
 }
 
+/**
+ * Copies with the same parameter sets share a decoder, which starts afresh at each copy's IDR frame. Views with the same
+ * filters share those too.
+ */
 async function decodeViews(shell: DecodingShell, views: readonly View[]): Promise<Buffer[]> {
-  const inputs = await shell.setOwnInputs(views.map(({ stream }) => stream));
-  const chains = views.map((view, i) => `[${i}:v]${viewFilters(view).join(',')}[view${i}]`);
-  const concat = `${views.map((_, i) => `[view${i}]`).join('')}concat=n=${views.length},setpts=N/TB`;
+  const decoders = [...groupBy(views, ({ stream }) => stream.parameters).values()].map((decoded, i) =>
+    [...groupBy(decoded, (view) => viewFilters(view).join(','))].map(([filters, alike], k) => ({
+      label: `[copies${i}_${k}]`,
+      frames: sumOf(alike.map(({ stream }) => stream.frames)),
+      filters,
+      alike,
+    })),
+  );
+  const inputs = await shell.setOwnInputs(
+    decoders.map((parts) => parts.flatMap(({ alike }) => alike.map(({ stream }) => stream.bytes))),
+  );
+  const parts = decoders.flat();
+  const graph = [
+    ...decoders.map((own, i) => `[${i}:v]${divisionFilter(own)}`),
+    ...parts.map(({ label, filters }, i) => `${label}${filters}[views${i}]`),
+    `${parts.map((_, i) => `[views${i}]`).join('')}concat=n=${parts.length},setpts=N/TB`,
+  ];
   const output = await runOnCopies(shell, [
     ...inputs.flatMap((input) => [...strictOptions, '-probesize', '32', '-f', 'h264', ...input]),
-    ...['-filter_complex_threads', '1', '-filter_complex', [...chains, concat].join(';')],
+    ...['-filter_complex_threads', '1', '-filter_complex', graph.join(';')],
     ...['-threads', '1', '-fps_mode', 'passthrough', ...pixelsOut({})],
   ]);
   let end = 0;
-  const clips = views.map(({ wanted }) => {
-    const start = end;
-    end += totalFrames(wanted) * frameBytesOf(wanted);
-    return output.subarray(start, end);
-  });
+  const clips = new Map(
+    parts
+      .flatMap(({ alike }) => alike)
+      .map((view) => {
+        const start = end;
+        end += totalFrames(view.wanted) * frameBytesOf(view.wanted);
+        return [view, output.subarray(start, end)];
+      }),
+  );
   if (end !== output.length)
     throw new CopyFailure(`decoded ${output.length} bytes from compact copies; expected ${end}`);
-  return clips;
+  return views.map((view) => clips.get(view) as Buffer);
 }
 
 function viewFilters({ header: { grid, aspectRatio, colors }, wanted, recipe }: View): string[] {
