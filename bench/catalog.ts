@@ -199,8 +199,16 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     copies: {
       summary: 'CPU time per clip with compact copies vs. without',
-      options: { datasets: 'a folder of MP4 videos (required)', passes: '5' },
-      load: async () => (await import('./video/copies.ts')).benchCopies,
+      options: {
+        datasets: 'a folder of MP4 videos (required without --cases)',
+        cases: 'tiny: moving digits instead, with shared ffmpeg runs vs. one clip per run',
+        passes: '5',
+      },
+      fileSuffix: ({ cases }) => (cases ? '-tiny' : ''),
+      async load({ cases }) {
+        if (!cases) return (await import('./video/copies.ts')).benchCopies;
+        return (await import('./video/tiny-copies.ts')).benchTinyCopies;
+      },
     },
     'copy-accuracy': {
       summary: 'Linear probes on compact copies vs. originals',

@@ -60,14 +60,20 @@ const unsupervised = {
   checkCanceled: async () => undefined,
 };
 
-/** Returns a function that measures one pass and one epoch, on an empty store. */
-async function openDataPath(folder: string, readsCopies: boolean): Promise<(epoch: number) => Promise<CopiesResult>> {
+interface LoraJob {
+  readonly size: number;
+  readonly gpus: number;
+  readonly readsCopies: boolean;
+}
+
+/** Opens a trainer's loader for a LoRA job on the dataset in `folder/clips`. */
+export async function openLoraLoader(folder: string, { size, gpus, readsCopies }: LoraJob) {
   const spec = {
     task: 'videoClassification',
-    model: { source: 'hf:facebook/vjepa2-vitl-fpc64-256', input: { size: 224 } },
+    model: { source: 'hf:facebook/vjepa2-vitl-fpc64-256', input: { size } },
     data: { source: 'file:clips', shards: 1 },
     train: { schedule: { preset: 'lp-lora' } },
-    trainers: { gpus: 1 },
+    trainers: { gpus },
   };
   const prepared = await prepareJob({
     jobText: JSON.stringify(spec),
@@ -78,7 +84,12 @@ async function openDataPath(folder: string, readsCopies: boolean): Promise<(epoc
   const stages = prepared.job.stages.map(({ readsCopies: _, ...stage }): ResolvedStage => stage);
   const job = readsCopies ? prepared.job : { ...prepared.job, stages };
   const context = { ...prepared, job, source: prepared.weights, shards: shardTrainSet(prepared.manifest, 1) };
-  const loader = await openJobLoader(context, { onBad: console.error });
+  return { prepared, context, loader: await openJobLoader(context, { onBad: console.error }) };
+}
+
+/** Returns a function that measures one pass and one epoch, on an empty store. */
+async function openDataPath(folder: string, readsCopies: boolean): Promise<(epoch: number) => Promise<CopiesResult>> {
+  const { prepared, context, loader } = await openLoraLoader(folder, { size: 224, gpus: 1, readsCopies });
   const blockSize = blockSizeOf(prepared.graph);
   const refsOf = (view: number) =>
     Array.from({ length: prepared.plan.samples.train }, (_, index): SampleRef => ({ set: 'train', index, view }));
@@ -88,7 +99,7 @@ async function openDataPath(folder: string, readsCopies: boolean): Promise<(epoc
     const store = openFeatureStore({ context, memoryBytes: 0, cacheDirectory: cache, counts, log: console });
     const timed = async (stage: number, refs: readonly SampleRef[]): Promise<number> => {
       const options = { ...loader, ...unsupervised, store, counts, blockSize, hasPrefix: stage === 0 };
-      const { level, views } = stageInput(options, job.stages.slice(stage));
+      const { level, views } = stageInput(options, context.job.stages.slice(stage));
       const { loadRows, releaseRow } = views;
       if (level.isCopy) await store.reserve([{ level, refs: copyRefs(refs) }], [], 'sharing');
       const load = async (block: readonly SampleRef[]): Promise<void> => {

@@ -6,6 +6,7 @@ import type { PhaseResult } from '../../../bench/large-video/phases.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
 import type { CopiesResult } from '../../../bench/video/copies.ts';
 import type { CopyAccuracyResult } from '../../../bench/video/copy-accuracy.ts';
+import type { TinyCopiesResult } from '../../../bench/video/tiny-copies.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
 import { rowsByGroup, twoDecimals } from './cells.ts';
 import { compiledHostsTable } from './compiled-hosts-table.ts';
@@ -47,6 +48,14 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
     ...[one.passSeconds, one.epochSeconds].map((time) => `${Math.round(1000 * time)} ms`),
     `${Math.round(one.storedBytes / 1000)} kB`,
   ]),
+  'copies-tiny': each<TinyCopiesResult>(
+    ['CPU time per clip', 'one clip per run', 'shared runs', 'ratio'],
+    ({ work, aloneSeconds, sharedSeconds }) => [
+      work,
+      ...[aloneSeconds, sharedSeconds].map((time) => `${(1000 * time).toFixed(1)} ms`),
+      twoDecimals(sharedSeconds / aloneSeconds),
+    ],
+  ),
   'copy-accuracy': each<CopyAccuracyResult>(
     ['dataset', 'clips', 'originals', 'trained on copies'],
     ({ dataset, clips, originals, copies }) => [
