@@ -6,7 +6,12 @@ import { distinctViews } from '@thaw/job/duplicate-views.ts';
 import { podCoresMax, referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import { type ClipSampling, totalFrames } from '@thaw/tasks/modalities/clips/sampling.ts';
 import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
-import { downloadedBytesMax, loaderCoresMax, loaderLayout } from '@thaw/tasks/modalities/loader-layout.ts';
+import {
+  downloadedBytesMax,
+  loaderCoresMax,
+  loaderLayout,
+  meanFileBytes,
+} from '@thaw/tasks/modalities/loader-layout.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { jobCopyFormat } from './copy-stages.ts';
 import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost, inputValues, readsFeatures } from './gpu-times.ts';
@@ -85,10 +90,11 @@ export function gpuFeeding(prepared: PreparedJob): GpuFeeding {
 export function loaderBytes(prepared: PreparedJob, cores = loaderCoresMax): number {
   const modality = modalityOf(prepared.job.task);
   const [blockSize, rowBytes] = [blockSizeOf(prepared.graph), inputValues(prepared)];
-  const { threads, decoders, blocksAhead } = loaderLayout({ modality, cores, blockSize, rowBytes });
+  const fileBytes = meanFileBytes(prepared.manifest);
+  const { threads, decoders, blocksAhead } = loaderLayout({ modality, cores, blockSize, rowBytes, fileBytes });
   const samples = Math.min(blocksAhead * blockSize, (prepared.plan.windows ?? prepared.plan.samples).train);
   const processes = modality.opensFiles ? Math.min(samples, threads * decoders) : 0;
-  const downloaded = Math.min(downloadedBytesMax, samples * meanFileBytes(prepared));
+  const downloaded = Math.min(downloadedBytesMax, samples * fileBytes);
   return Math.ceil((threads + processes) * decoderBytes + samples * rowBytes + downloaded);
 }
 
@@ -120,7 +126,7 @@ function typicalDecodeSeconds(prepared: PreparedJob): number | null {
   const settings = model.preprocessing as ClipSettings;
   if (settings.frames) return clipDecodeSeconds(settings);
   const { fixed, perOutputByte, perFileByte } = imageSeconds;
-  return fixed + perOutputByte * inputValues(prepared) + perFileByte * meanFileBytes(prepared);
+  return fixed + perOutputByte * inputValues(prepared) + perFileByte * meanFileBytes(prepared.manifest);
 }
 
 function clipDecodeSeconds(clip: ClipSampling): number {
@@ -136,11 +142,4 @@ function gpuSecondsOf(prepared: PreparedJob): number {
   if (readsFeatures(prepared, first)) return gpuInferenceSeconds(prepared, first.partition.prefix);
   const backwardSeconds = gpuBackwardSeconds(prepared, first);
   return gpuStepCost(prepared, first, { backwardSeconds, residentShare: 0 }).shardSeconds / first.stage.microBatch;
-}
-
-function meanFileBytes({ manifest }: PreparedJob): number {
-  const { byteLengths } = manifest.sets.train;
-  let bytes = 0;
-  for (const length of byteLengths) bytes += length;
-  return bytes / Math.max(1, byteLengths.length);
 }

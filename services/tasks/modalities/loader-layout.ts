@@ -1,5 +1,6 @@
 // Sizes the data loader that feeds a GPU: its threads and its prefetch depth. Neither affects any result.
 
+import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { tinyClipsMax } from './ffmpeg/ffmpeg-cli.ts';
 import type { Modality } from './modality.ts';
 
@@ -20,7 +21,7 @@ const coresPerThread = { images: 2, videos: 8 } as const;
 /** Queued samples per core, so that no core runs out of work while the compute thread is blocked. */
 const samplesPerCore = 8;
 const blocksAheadMin = 4;
-/** More small clips are queued, up to these bytes per core, so that they fill their ffmpeg runs. */
+/** More clips of tiny videos are queued, up to these decoded bytes per core, so that they fill their ffmpeg runs. */
 const clipBytesPerCore = 2.5 * 2 ** 20;
 
 export interface LoaderInputs {
@@ -29,6 +30,8 @@ export interface LoaderInputs {
   readonly blockSize: number;
   /** Bytes of a decoded sample. */
   readonly rowBytes: number;
+  /** The mean size of the samples' files; 0 or absent if it is unknown. */
+  readonly fileBytes?: number;
 }
 
 export interface LoaderLayout {
@@ -39,12 +42,18 @@ export interface LoaderLayout {
   readonly blocksAhead: number;
 }
 
-export function loaderLayout({ modality, cores: available, blockSize, rowBytes }: LoaderInputs): LoaderLayout {
+export function loaderLayout({
+  modality,
+  cores: available,
+  blockSize,
+  rowBytes,
+  fileBytes = 0,
+}: LoaderInputs): LoaderLayout {
   const cores = Math.min(available, loaderCoresMax);
   const perThread = coresPerThread[modality.opensFiles ? 'videos' : 'images'];
   // Texts get one thread, because each thread would load its own tokenizer, which can take hundreds of megabytes.
   const threads = modality.canBeInline ? 1 : Math.min(threadsMax, Math.ceil(cores / perThread));
-  const queued = cores * (modality.opensFiles ? clipsPerCore(rowBytes) : samplesPerCore);
+  const queued = cores * (modality.opensFiles && areTiny(fileBytes) ? clipsPerCore(rowBytes) : samplesPerCore);
   const wanted = Math.max(blocksAheadMin, Math.ceil(queued / blockSize));
   return {
     threads,
@@ -53,7 +62,23 @@ export function loaderLayout({ modality, cores: available, blockSize, rowBytes }
   };
 }
 
-/** The number of queued clips of this decoded size per core: at most two runs of tiny ones. */
+/** The largest file that can be a tiny video. */
+export const tinyVideoBytesMax = 2 ** 17;
+
+/** A long queue of other videos would gain nothing, and a lost process would lose more work. */
+export function areTiny(fileBytes: number): boolean {
+  return fileBytes > 0 && fileBytes <= tinyVideoBytesMax;
+}
+
+/** The mean size of the training samples' files; 0 if the manifest has no sizes. */
+export function meanFileBytes({ sets }: Pick<DataManifest, 'sets'>): number {
+  const { byteLengths } = sets.train;
+  let bytes = 0;
+  for (const length of byteLengths) bytes += length;
+  return bytes / Math.max(1, byteLengths.length);
+}
+
+/** The number of tiny videos that are queued per core, for clips of this decoded size: at most two runs. */
 export function clipsPerCore(clipBytes: number): number {
   return Math.max(samplesPerCore, Math.min(2 * tinyClipsMax, Math.floor(clipBytesPerCore / clipBytes)));
 }

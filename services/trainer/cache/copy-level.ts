@@ -1,13 +1,14 @@
 // Caches compact copies of clips as a level (ADR 45). A row is one sample's copy, which serves all its views. A missing
 // copy is made before it is read, so the weights do not depend on the cache.
 
+import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
-import { clipsPerCore } from '@thaw/tasks/modalities/loader-layout.ts';
+import { areTiny, clipsPerCore, meanFileBytes } from '@thaw/tasks/modalities/loader-layout.ts';
 import type { SampleCopies } from '@thaw/tasks/modalities/modality.ts';
 import { type CacheFiller, cacheFiller } from './cache-filler.ts';
 import type { FeatureSourceOptions } from './feature-options.ts';
-import { type CachedInput, cachedInput, rowsOfBlock } from './input-level.ts';
+import { type CachedInput, cachedInput, followingMax, rowsOfBlock } from './input-level.ts';
 import { copyRef, copyRefs, type Level, type SampleRef } from './level.ts';
 import { inputKey } from './prefix-key.ts';
 import { ReadAhead } from './read-ahead.ts';
@@ -20,6 +21,8 @@ export interface CopyOptions
   > {
   /** How many copies of each other writer are made again and compared. With 0, all writers are trusted. */
   readonly comparedCopies: number;
+  /** Shows whether the videos are tiny. */
+  readonly context?: { readonly manifest: Pick<DataManifest, 'sets'> };
 }
 
 /** All methods take the refs of any views. */
@@ -31,8 +34,12 @@ export interface Copies extends CacheFiller, Pick<CachedInput, 'loadRows' | 'nee
 
 /** Making copies needs no model, so a CPU trainer too makes many at once. They then share ffmpeg runs. */
 export const copiesAhead = 32;
-/** It makes more tiny copies at once, up to these bytes, because each core takes whole runs of them. */
-const bytesAheadMax = 16 * 2 ** 20;
+
+/** Each core takes whole runs of tiny videos. */
+function cpuCopiesAhead(rowBytes: number, { context }: CopyOptions): number {
+  if (!context || !areTiny(meanFileBytes(context.manifest))) return copiesAhead;
+  return Math.max(copiesAhead, Math.min(followingMax, clipsPerCore(rowBytes) * usableCpuCores()));
+}
 
 export function cachedCopies({ key, rowBytes }: Pick<SampleCopies, 'key' | 'rowBytes'>, options: CopyOptions): Copies {
   const level: Level = { key: inputKey(key), name: 'copies', rowBytes, isCopy: true };
@@ -41,8 +48,7 @@ export function cachedCopies({ key, rowBytes }: Pick<SampleCopies, 'key' | 'rowB
     for (const tier of options.store.tiers) await options.wait(verifyWriters(tier, level, refs, options));
   };
   const loading = { level: null, inputLevel: level, routes: [], boundaryFloats: 0, sampleRows: { ...rows, rowBytes } };
-  const tinyAhead = Math.min(clipsPerCore(rowBytes) * usableCpuCores(), Math.floor(bytesAheadMax / rowBytes));
-  const { blocksAhead = Math.ceil(Math.max(copiesAhead, tinyAhead) / options.blockSize) } = options;
+  const { blocksAhead = Math.ceil(cpuCopiesAhead(rowBytes, options) / options.blockSize) } = options;
   const filling = { ...options, ...loading, blocksAhead, positionOf: undefined };
   const filler = cacheFiller(level, new ReadAhead(filling), filling, discover);
   return {

@@ -9,7 +9,7 @@ import { freeBytes } from '@thaw/common/system/free-bytes.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import { startThread } from '@thaw/common/system/start-thread.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
-import { type LoaderLayout, loaderLayout } from '@thaw/tasks/modalities/loader-layout.ts';
+import { type LoaderLayout, loaderLayout, meanFileBytes } from '@thaw/tasks/modalities/loader-layout.ts';
 import type { ResolvedSamples, RowReader } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { InputBlock } from '../cache/input-level.ts';
@@ -59,6 +59,7 @@ export function gpuLoader(
     ...options,
     modality: modalityOf(options.task),
     cores: usableCpuCores(),
+    fileBytes: meanFileBytes(options.manifest),
   });
   return { ...loaderPool({ ...options, ...layout }), blocksAhead };
 }

@@ -10,7 +10,7 @@ import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { failedFilesMax, mayBeCausedBySample } from '@thaw/common/failures/policy.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
-import { loaderLayout } from '@thaw/tasks/modalities/loader-layout.ts';
+import { loaderLayout, meanFileBytes } from '@thaw/tasks/modalities/loader-layout.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { cachedCopies } from '../cache/copy-level.ts';
 import { noFeatureCounts } from '../cache/feature-counts.ts';
@@ -60,7 +60,13 @@ export async function startPreprocessor(options: PreprocessorOptions): Promise<P
   ];
   const { copies: format, rowBytes } = await modality.open(samples);
   invariant(format !== undefined, 'a job with preprocessing pods has compact copies');
-  const { blocksAhead, ...threads } = loaderLayout({ modality, cores, blockSize, rowBytes: format.rowBytes });
+  const { blocksAhead, ...threads } = loaderLayout({
+    modality,
+    cores,
+    blockSize,
+    rowBytes: format.rowBytes,
+    fileBytes: meanFileBytes(manifest),
+  });
   const { loadBlock } = loaderPool({
     ...samples,
     ...threads,

@@ -16,7 +16,7 @@ import {
   videosMax,
 } from '../ffmpeg/ffmpeg-cli.ts';
 import { RequestBatcher } from '../ffmpeg/request-batcher.ts';
-import { clipsPerCore } from '../loader-layout.ts';
+import { clipsPerCore, tinyVideoBytesMax } from '../loader-layout.ts';
 import type { Content } from '../modality.ts';
 import { contentKey, lengthOf, withReader } from '../read-content.ts';
 import { type BatchedSpan, type ClipPixels, decodeClipBatch, nextClipBatch } from './decode-batch.ts';
@@ -99,18 +99,18 @@ async function openVideo(content: Content): Promise<OpenVideo> {
     : content;
   const bytes = await lengthOf(video);
   // Another format fails to parse, and a file that cannot be read is reported when it is decoded.
-  const tiny = bytes <= tinyVideo.bytesMax ? await readIfTiny(video, bytes).catch(() => null) : null;
+  const tiny = bytes <= tinyVideoBytesMax ? await readIfTiny(video, bytes).catch(() => null) : null;
   return { video: tiny ?? video, bytes, isStream: await isStreamRecording(tiny ?? video), isTiny: tiny !== null };
 }
 
-/** Decoding such a video takes less time than starting ffmpeg, and about a megabyte of memory. */
-const tinyVideo = { bytesMax: 2 ** 17, pixelsMax: 160 * 160 };
+/** Decoding a tiny video takes less time than starting ffmpeg, and about a megabyte of memory. */
+const tinyPixelsMax = 160 * 160;
 
 async function readIfTiny(video: Content, bytes: number): Promise<Uint8Array | null> {
   const whole = video instanceof Uint8Array ? video : await withReader(video, (read) => read(0, bytes));
   const movie = await withReader(whole, findMoovBox);
   const pixels = movie && framePixels(movie);
-  return pixels && pixels <= tinyVideo.pixelsMax ? whole : null;
+  return pixels && pixels <= tinyPixelsMax ? whole : null;
 }
 
 function indexedSeconds(video: Content): Promise<number | null> {
