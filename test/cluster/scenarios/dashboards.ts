@@ -194,13 +194,16 @@ async function stoppedTrial(): Promise<void> {
 
 async function served(): Promise<void> {
   const objects = await thaw('serve', 'clips', '--kube');
+  await kubectl('create', 'secret', 'generic', 'clips-serve', '-n', namespace, '--from-literal=token=letmein');
   await apply(objects, namespace);
   // The node has few CPUs.
   await kubectl('set', 'resources', 'deploy/clips-serve', '-n', namespace, '--requests=cpu=50m,memory=256Mi');
   await kubectl('rollout', 'status', 'deploy/clips-serve', '-n', namespace, '--timeout=300s');
   const address = await kubectl('get', 'svc/clips-serve', '-n', namespace, '-o', 'jsonpath={.spec.clusterIP}');
   const body = await readFile(path.join(folder, 'videos', '0.mp4'));
-  const answer = await until('a prediction', 60, () => fetch(`http://${address}/predict`, { method: 'POST', body }));
+  const predict = (headers = {}) => fetch(`http://${address}/predict`, { method: 'POST', headers, body });
+  assert.equal((await until('a refusal', 60, predict)).status, 401);
+  const answer = await predict({ authorization: 'Bearer letmein' });
   assert.equal(answer.status, 200, await answer.text());
   await untilFound('thaw_serve_samples_total == 1');
   console.log('Prometheus counted one prediction by the served model');

@@ -81,12 +81,14 @@ async function schedule(repeating: RepeatingJob): Promise<void> {
 
 /** Serves the job's model, and returns a function that requests a prediction for one image. */
 async function served({ at, there }: RepeatingJob): Promise<() => Promise<string>> {
+  await kubectl('create', 'secret', 'generic', 'job-serve', '-n', namespace, '--from-literal=token=letmein');
   await apply((await there('serve', 'job', '--kube', '--processes', '1')).replace('cpu: "1"', 'cpu: 50m'), namespace);
   await kubectl('rollout', 'status', 'deployment/job-serve', '-n', namespace, '--timeout=5m');
   const address = await kubectl('get', 'pod', '-n', namespace, '-l', 'app.kubernetes.io/name=thaw-serve', '-o', 'jsonpath={..podIP}'); // biome-ignore format: one line
   const body = await readFile(at('discs', '0001.png'));
   return async () => {
-    const response = await fetch(`http://${address}:8080/predict`, { method: 'POST', body });
+    const headers = { authorization: 'Bearer letmein' };
+    const response = await fetch(`http://${address}:8080/predict`, { method: 'POST', headers, body });
     assert.equal(response.status, 200);
     return response.text();
   };
