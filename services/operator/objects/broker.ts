@@ -35,7 +35,8 @@ export function brokerObjects(job: FineTuneJob, settings: Settings): readonly Ku
     role: 'broker',
     image,
     users: podUsers,
-    command: ['nats-server', '-c', `${config}/${credentialKeys.brokerConfig}`],
+    // The monitoring port has no authentication.
+    command: ['nats-server', '-c', `${config}/${credentialKeys.brokerConfig}`, '--http_port', '0'],
     env: [],
     ports: [{ name: 'nats', containerPort: ports.broker }],
     volumes: [
@@ -55,7 +56,8 @@ export function brokerObjects(job: FineTuneJob, settings: Settings): readonly Ku
       },
     ],
     resources: { requests: { cpu: '50m', memory: '64Mi' } },
-    ready: { httpGet: { path: '/healthz', port: ports.brokerHealth }, periodSeconds: 2 },
+    // The port opens once JetStream has recovered.
+    started: { tcpSocket: { port: ports.broker }, periodSeconds: 2, failureThreshold: 300 },
     graceSeconds: 10,
     annotations: { ...doNotDisrupt, ...withoutAwsRole },
   };

@@ -105,6 +105,7 @@ function brokerAccess(job: FineTuneJob, account: JobAccount): Readonly<Record<st
     [credentialKeys.brokerConfig]: brokerConfig({
       host: '0.0.0.0',
       port: ports.broker,
+      // A suspended job keeps its pod template, whose probe may use this port. New pods turn it off.
       monitoringPort: ports.brokerHealth,
       directory: brokerFolders.data,
       logFile: null,

@@ -36,22 +36,23 @@ it('only pods that mount a workspace have the workspace label', () => {
 
 it('the pod template of each role has the right image, command, ports, mounts, probe and grace period', () => {
   const shown = templates({}).map(({ spec }) => {
-    const [{ image, command, ports = [], volumeMounts = [], readinessProbe } = assert.fail('no container')] =
-      spec?.containers ?? [];
+    const [
+      { image, command, ports = [], volumeMounts = [], readinessProbe, startupProbe } = assert.fail('no container'),
+    ] = spec?.containers ?? [];
     return {
       runs: `${image}: ${command?.join(' ')}`,
       ports: ports.map(({ name, containerPort }) => `${name} ${containerPort}`),
       mounts: volumeMounts.map(({ name, mountPath, readOnly }) => `${name} ${readOnly ? 'ro' : 'rw'} ${mountPath}`),
-      ready: `${readinessProbe?.httpGet?.port}${readinessProbe?.httpGet?.path}`,
+      ready: `${startupProbe?.tcpSocket?.port ?? readinessProbe?.httpGet?.port}${readinessProbe?.httpGet?.path ?? ''}`,
       graceSeconds: spec?.terminationGracePeriodSeconds,
     };
   });
   assert.deepEqual(shown, [
     {
-      runs: 'thaw: nats-server -c /config/nats.conf',
+      runs: 'thaw: nats-server -c /config/nats.conf --http_port 0',
       ports: ['nats 4222'],
       mounts: ['tmp rw /tmp', 'data rw /data', 'certificates ro /certs', 'config ro /config'],
-      ready: '8222/healthz',
+      ready: '4222',
       graceSeconds: 10,
     },
     {

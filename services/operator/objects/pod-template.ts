@@ -39,6 +39,8 @@ export interface PodParts {
   readonly resources: Resources;
   /** Readiness probe of the container. Without one, a running container is ready. */
   readonly ready?: Readonly<Record<string, unknown>>;
+  /** Startup probe of the container, which is not ready before it succeeds. */
+  readonly started?: Readonly<Record<string, unknown>>;
   readonly graceSeconds: number;
   /** Labels besides those that all objects of the role have. */
   readonly labels?: Readonly<Record<string, string>>;
@@ -86,7 +88,10 @@ export function podTemplate(job: FineTuneJob, parts: PodParts, fields: UserField
   return overlaid(overlaid(base, parts.inherited ?? {}), template);
 }
 
-function container({ role, image, command, env, ports, volumes, resources, ready }: PodParts, fields: UserFields) {
+function container(
+  { role, image, command, env, ports, volumes, resources, ready, started }: PodParts,
+  fields: UserFields,
+) {
   const { envFrom, resources: wanted } = fields;
   return {
     name: role,
@@ -101,6 +106,7 @@ function container({ role, image, command, env, ports, volumes, resources, ready
     },
     ...restrictedContainer,
     ...(ready && { readinessProbe: ready }),
+    ...(started && { startupProbe: started }),
     volumeMounts: volumes.map(({ name, mountPath, isReadOnly, subPath }) => ({
       name,
       mountPath,

@@ -6,7 +6,6 @@ namespace: thaw-system
 resources:
   - ../../../../grafana
   - access.yaml
-  - prometheus.yaml
   - grafana.yaml
 configMapGenerator:
   - name: prometheus
