@@ -51,6 +51,9 @@ function orNull<T>(work: () => T): T | null {
   }
 }
 
+/** Far deeper than any dataset. The time to resolve a path grows with its depth. */
+const depthMax = 100;
+
 async function walk(root: string, options: WalkOptions): Promise<WalkedFolder> {
   const [files, folders, traced]: [TextList, string[], string[]] = [new TextList(), [], []];
   /**
@@ -59,6 +62,10 @@ async function walk(root: string, options: WalkOptions): Promise<WalkedFolder> {
    */
   const visit = async (folder: string, above: readonly string[]): Promise<boolean> => {
     const target = path.join(root, folder);
+    if (above.length > depthMax) {
+      const found = `${path.join(root, ...folder.split('/', 3), '…')} has more than ${depthMax} levels of folders`;
+      throw new ThawError('DataInvalid', `${options.field}: ${found}; move them out of the dataset`);
+    }
     const { entries, isTraced } = await checkedEntries(target, options);
     if (isTraced) traced.push(folder);
     const real = await realpath(target);

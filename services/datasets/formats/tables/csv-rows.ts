@@ -2,19 +2,18 @@
 // decode-text.ts supports, with any line endings, and with empty rows and columns. JSON, Parquet and
 // `PATH LABEL` files are converted to rows too.
 
-import { constants } from 'node:buffer';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { textOfCell } from '@thaw/common/text/csv-text.ts';
 import { type DecodeFailure, decodeText } from '@thaw/common/text/decode-text.ts';
 import { knownFile } from '@thaw/common/text/known-files.ts';
-import { bytesText, plural } from '@thaw/common/text/number-text.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
-import { readFile } from '../../storage/mounts.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { type DatasetCard, findDatasetCard, withClassNames } from '../records/dataset-card.ts';
 import { parquetFileNames, readParquet } from '../records/parquet-file.ts';
+import { readTextBytes, requireTextSize } from '../records/read-text.ts';
 import { withoutIgnoredColumns } from './account-columns.ts';
 import { withEnclosedRows } from './enclosed-rows.ts';
 import { objectRows, parquetRows } from './json-rows.ts';
@@ -57,16 +56,13 @@ export async function readRows({ ledger = new InputLedger(), ...source }: CsvSou
 async function textRows(source: CsvSource & { readonly ledger: InputLedger }): Promise<CsvRows> {
   const { file, field, encoding, ledger } = source;
   const read = (): Promise<Uint8Array> =>
-    readFile(file).catch((cause: unknown) => {
+    readTextBytes(file).catch((cause: unknown) => {
       if (cause instanceof ThawError) throw cause;
       throw new ThawError('SourceNotFound', `${field}: ${file} cannot be read`, { cause });
     });
   const bytes = source.bytes ?? (await read());
   requireTable(bytes, file);
-  if (bytes.length > constants.MAX_STRING_LENGTH) {
-    const expected = `expected at most ${bytesText(constants.MAX_STRING_LENGTH)}: split it, or store samples as files`;
-    throw new ThawError('DataInvalid', `${file}: the file has ${bytesText(bytes.length)}; ${expected}`);
-  }
+  requireTextSize(file, bytes.length);
   const warnings: string[] = [];
   const warn = (warning: string) => warnings.push(`${file}: ${warning}`);
   const decoded = decodeText(bytes, encoding, { areRows: true, warn });

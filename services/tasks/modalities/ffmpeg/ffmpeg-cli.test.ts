@@ -33,3 +33,8 @@ test('ffmpeg errors such as "Out of memory" or "Unknown codec" are not reported 
     assert.equal(explainFailure(`[error] ${words}`, 3), words);
   }
 });
+
+test('frames above the pixel limit are not reported as file corruption', () => {
+  const log = '[error] Picture size 9216x4608 exceeds specified max pixel count 40000000, see the documentation';
+  assert.match(explainFailure(log), /^frames of 9216x4608 pixels exceed the pixel limit of 40000000: downscale/);
+});

@@ -144,6 +144,8 @@ const explanations: readonly (readonly [pattern: RegExp, means: string])[] = [
  * is the requested time in the video.
  */
 export function explainFailure(stderr: string, second?: number): string {
+  const [, size, limit] = /Picture size (\d+x\d+) exceeds specified max pixel count (\d+)/.exec(stderr) ?? [];
+  if (size) return `frames of ${size} pixels exceed the pixel limit of ${limit}: downscale the video`;
   const words = firstErrorOf(stderr);
   if (words === '' || notCorruption.test(words)) return words;
   const location = second === undefined ? '' : ` near ${durationText(second)}`;
