@@ -1,6 +1,7 @@
 // Resolves a job's model: its head, adapters, dropout and loss.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { shownSource } from '@thaw/common/text/without-secrets.ts';
 import { chosenRates } from '@thaw/graph/dropout.ts';
 import { poolingsFor } from '@thaw/graph/head-search/clip-pooling.ts';
 import type { Loss } from '@thaw/graph/output-spec.ts';
@@ -23,8 +24,7 @@ export function resolveModel(parsed: ParsedJob, facts: JobFacts & ScheduleFacts)
   const { head } = applyRules(headRules, { head: [] }, { ...facts, output });
   requirePooling(parsed, facts, head);
   return {
-    source: model.source,
-    ...(model.weights && { weights: model.weights.source ?? null }),
+    ...modelSources(model),
     preprocessing: facts.samples.settings,
     cut: model.cut ?? facts.defaultCut,
     head,
@@ -79,4 +79,11 @@ function resolveAdapters(
 export function resolveLoss({ loss = {} }: JobSpec['train'], { losses }: Objective): Loss {
   const [kind = Object.keys(losses)[0] as string] = Object.keys(loss);
   return { kind, ...(losses[kind]?.parse(loss[kind] ?? {}) as Omit<Loss, 'kind'>) };
+}
+
+export function modelSources({ source, weights }: JobSpec['model']): Pick<ResolvedModel, 'source' | 'weights'> {
+  return {
+    source: shownSource(source),
+    ...(weights && { weights: weights.source === undefined ? null : shownSource(weights.source) }),
+  };
 }

@@ -44,6 +44,7 @@ export interface ResolvedRetention {
 }
 
 export interface ResolvedModel {
+  /** Like every source of a resolved job, it has no query. Only the job file has the URL that can be fetched. */
   readonly source: string;
   /** Source of a built-in model's weights; null for random weights. Absent for other models. */
   readonly weights?: string | null;

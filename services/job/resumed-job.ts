@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { badSampleLimitOf } from '@thaw/common/data/bad-sample-limit.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { shownSource } from '@thaw/common/text/without-secrets.ts';
 import { correctedStages, type EditedRun } from './corrected-stages.ts';
 import { correctableText, optimizerKind, withoutCorrections } from './corrections.ts';
 import { type Difference, differences } from './differences.ts';
@@ -11,6 +12,7 @@ import { decisiveFields } from './job-digest.ts';
 import type { ParsedJob } from './parse.ts';
 import { valueAt } from './problems.ts';
 import { type Overrides, resolveOperation, resolveSplit } from './resolve.ts';
+import { modelSources } from './resolve-model.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 import type { JobSpec } from './schema/job.ts';
 import { optimizerSchema } from './schema/train.ts';
@@ -72,13 +74,12 @@ function withSources(stored: ResolvedJob, { model, data, retention, repeat }: Jo
     ...stored,
     model: {
       ...stored.model,
-      source: model.source,
-      ...(model.weights && { weights: model.weights.source ?? null }),
+      ...modelSources(model),
       ...(adapterSource !== undefined && { adapters: { source: adapterSource } }),
     },
     data: {
       ...stored.data,
-      source: data.source,
+      source: shownSource(data.source),
       ...(stored.data.split.kind === 'explicit' && { split: resolveSplit(data.split, repeat) }),
     },
     ...(stored.retention && retention && { retention: { ...stored.retention, source: retention.source } }),

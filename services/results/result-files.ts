@@ -52,6 +52,10 @@ export interface ResultFiles {
   readonly questions: string;
   /** All samples that were skipped, if there are any. */
   readonly badSamples: string;
+  /** What inference needs from the report, in the model folder. */
+  readonly inference: string;
+  /** The export that `--overwrite` replaces, until the new run has succeeded. */
+  readonly previousModel: string;
   /** The model card. */
   readonly card: string;
   readonly report: string;
@@ -87,7 +91,16 @@ export interface ResultFiles {
 }
 
 export function resultFiles(out: string): ResultFiles {
-  const modelFolder = path.join(out, 'model');
+  return filesIn(out, path.join(out, 'model'));
+}
+
+/** The files of a model folder without its run. It has its own copies of the labels and other settings. */
+export function modelFolderFiles(modelFolder: string): ResultFiles {
+  const files = filesIn(modelFolder, modelFolder);
+  return { ...files, report: files.inference };
+}
+
+function filesIn(out: string, modelFolder: string): ResultFiles {
   return {
     modelFolder,
     modelJson: path.join(modelFolder, 'model.json'),
@@ -119,6 +132,8 @@ export function resultFiles(out: string): ResultFiles {
     thresholds: path.join(out, 'thresholds.json'),
     questions: path.join(out, 'questions.json'),
     badSamples: path.join(out, 'skipped-samples.csv'),
+    inference: path.join(modelFolder, 'inference.json'),
+    previousModel: path.join(out, 'previous-model'),
     card: path.join(out, 'README.md'),
     report: path.join(out, 'report.json'),
     page: path.join(out, 'report.html'),

@@ -1,5 +1,6 @@
-// Locates the cache folder for setup and all programs. Reads only the given environment, no files.
+// Locates and creates the cache folder, for setup and all programs.
 
+import { chmodSync, existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 
@@ -18,5 +19,40 @@ function homeFolder() {
     return os.homedir() || os.userInfo().homedir;
   } catch {
     return '/';
+  }
+}
+
+/**
+ * Creates the cache folder and makes it private, because it has copies of the samples. A THAW_CACHE that already has
+ * files may be a folder with other uses, and keeps its permissions.
+ * @param {NodeJS.ProcessEnv} env
+ */
+export function prepareCacheDirectory(env) {
+  const folder = cacheDirectory(env);
+  try {
+    if (env.THAW_CACHE && existsSync(folder) && readdirSync(folder).length > 0) return;
+    mkdirSync(folder, { recursive: true });
+    makePrivate(folder);
+  } catch {
+    // A command that needs the cache reports why it cannot write there.
+  }
+}
+
+const setgid = 0o2000;
+const sticky = 0o1000;
+
+/**
+ * Denies other users access to a folder of this user. A setgid folder stays open to its group, which is how Kubernetes
+ * shares a volume among pods. A sticky one, such as /tmp, is left alone.
+ * @param {string} folder
+ */
+export function makePrivate(folder) {
+  const { mode, uid } = statSync(folder);
+  const denied = mode & (mode & setgid ? 0o007 : 0o077);
+  if (denied === 0 || mode & sticky || uid !== process.getuid?.()) return;
+  try {
+    chmodSync(folder, (mode ^ denied) & 0o7777);
+  } catch {
+    // Some file systems, such as SMB shares, set the permissions when they are mounted.
   }
 }

@@ -3,9 +3,8 @@
 import { once } from 'node:events';
 import { createServer as createWebServer, type RequestListener } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
-import type { TestContext } from 'node:test';
 
-type Owner = Pick<TestContext, 'after'>;
+type Owner = { after(work: () => unknown): void };
 
 /** Returns host:port. An HTTP server also closes its open connections at the end. */
 export async function listenOnLoopback(

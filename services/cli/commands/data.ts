@@ -20,7 +20,7 @@ import { labelRulesOf, modalityOf, nounOf } from '@thaw/tasks/tasks.ts';
 import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
 import { isForeignFile } from '@thaw/terminal/command/local-paths.ts';
 import { addFieldOptions, type FieldOptions, fieldOverrides, readJobText } from '@thaw/terminal/command/options.ts';
-import { isSameDestination, protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
+import { isSameDestination, protectForeignFile, protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { progressLine } from '@thaw/terminal/progress-line.ts';
@@ -98,6 +98,7 @@ async function requireDestinations(world: World, given: JobFiles, options: Check
     const destination = { option, writes: [file], isForeign: await isForeignFile(file, signature) };
     await protectInputs(world, destination, namedInputs(given));
     if (destination.isForeign) await protectInputs(world, destination, () => listedInputs(given, world.cacheDirectory));
+    protectForeignFile(destination);
   }
 }
 

@@ -11,7 +11,12 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
-import { claimOutput, type JobMarker, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import {
+  claimOutput,
+  type JobMarker,
+  readJobMarker,
+  removePreviousModel,
+} from '@thaw/coordinator/output/output-folder.ts';
 import { leakLabel, mainMetric, metricText } from '@thaw/results/metric-text.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readReport } from '@thaw/results/run-files.ts';
@@ -207,6 +212,7 @@ async function copy(world: World, workspace: Workspace, { name, out, options }: 
       progress: (done, total) => line.show(name, done, total),
     });
     await rm(unfinished, { recursive: true, force: true });
+    if (mark.state === 'Succeeded') await removePreviousModel(out);
   } finally {
     line.clear();
   }

@@ -11,7 +11,7 @@ import { resultPaths } from '@thaw/results/result-files.ts';
 import { ownSweepFiles, sweepFiles } from '@thaw/results/sweep-files.ts';
 import { isForeignFile } from '@thaw/terminal/command/local-paths.ts';
 import { shownPath } from '@thaw/terminal/command/paths.ts';
-import { protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
+import { protectForeignFile, protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { defaultColumns, elideEnd } from '@thaw/terminal/text-columns.ts';
@@ -47,13 +47,14 @@ function compareCommand(world: World): Command {
       const destination = {
         option: '--output',
         writes: [file],
-        isForeign: await isForeignFile(file, /^<!doctype html>/i),
+        isForeign: await isForeignFile(file, /<meta name="generator" content="Thaw">/),
       };
       await protectInputs(
         world,
         destination,
         folders.flatMap((folder) => runInputs(path.resolve(world.cwd, folder))),
       );
+      protectForeignFile(destination);
       const page = comparePage(await comparison(world, folders, path.dirname(file)));
       await writeFileAtomic(file, page, 'writing the comparison page');
       writeText(world.stdout, `${plainText(shownPath(world, file))}\n`);

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
-import { cp, symlink } from 'node:fs/promises';
+import { appendFile, cp, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { after, it } from 'node:test';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -80,6 +80,36 @@ for (const [line, code] of [
 ] as const) {
   it(`thaw ${line} checks its destination first`, async () => assert.match(await thaw(line), new RegExp(code)));
 }
+
+for (const [line, file] of [
+  ['predict out images --csv mine/a.csv', 'mine/a.csv'],
+  ['data check job.yaml --list mine/b.csv', 'mine/b.csv'],
+  ['data check job.yaml --preview mine/a.html', 'mine/a.html'],
+  ['runs compare out -o mine/b.html', 'mine/b.html'],
+  ['embed out images --out mine/a.npy', 'mine/a.npy'],
+  ['embed out images --out mine/a.parquet', 'mine/a.parquet'],
+  ['nearest a.npy images --page mine/c.html', 'mine/c.html'],
+  ['label out images --as csv --to mine/c.csv', 'mine/c.csv'],
+  ['debug bundle out -o mine/a.zip', 'mine/a.zip'],
+  ['certs mine', 'mine/ca.pem'],
+  ['init images', 'images.yaml'],
+  ['k8s images push localhost/a --overlay mine', 'mine/kustomization.yaml'],
+  ['run job.yaml --out mine --overwrite', 'mine/report.html'],
+] as const) {
+  it(`thaw ${line} leaves a user's file alone`, async () => {
+    await writeFiles(cwd, { [file]: '<!doctype html>' });
+    const before = stamps();
+    assert.match(await thaw(line), /^\[(OutputConflict|StorageFailed|SetupMissing)\]/);
+    assert.deepEqual(stamps(), before);
+  });
+}
+
+it('thaw predict replaces its own table, but not after it was corrected', async () => {
+  const line = 'predict out images/circle --csv predicted/a.csv';
+  for (const _ of [1, 2]) assert.match(await thaw(line), /10 predictions/);
+  await appendFile(at('predicted/a.csv'), '"another.png","square"\n');
+  assert.match(await thaw(line), /OutputConflict.*has been edited/s);
+});
 
 it('thaw data check creates folders, and replaces its own files in the dataset', async () => {
   const line =

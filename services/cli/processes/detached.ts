@@ -22,7 +22,7 @@ export type Detached =
  */
 export async function startDetached({ argv, cwd, env }: World, log: string): Promise<Detached> {
   await makeFolder(path.dirname(log));
-  const file = await open(log, 'a+').catch(failStorage(log, "writing the run's log"));
+  const file = await open(log, 'a+', 0o600).catch(failStorage(log, "writing the run's log"));
   // The run lists its dataset before it has the output folder that identifies the log.
   await markOutputs(path.dirname(log), [{ kind: 'other', name: path.basename(log) }]);
   const { size } = await file.stat();

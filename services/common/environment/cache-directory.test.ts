@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
+import { chmod, mkdir, readFile, stat } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { cacheDirectory as setUpCacheDirectory } from '../../setup/locations.mjs';
-import { cacheDirectory } from './cache-directory.ts';
+import { cacheDirectory, prepareCacheDirectory } from './cache-directory.ts';
 
 const home = path.join(os.homedir(), '.cache', 'thaw');
 
@@ -37,4 +38,24 @@ test('the cache folder is /.cache/thaw for a UID without a passwd entry, as in c
     cwd: '/',
   });
   assert.equal(found.toString(), '/.cache/thaw');
+});
+
+for (const [what, variable, before, after] of [
+  ['the default cache becomes private', 'XDG_CACHE_HOME', 0o755, 0o700],
+  ['a cache that pods share stays open to their group', 'XDG_CACHE_HOME', 0o2775, 0o2770],
+  ['a THAW_CACHE with other files keeps its permissions', 'THAW_CACHE', 0o755, 0o755],
+] as const) {
+  test(what, async (context) => {
+    const env = { [variable]: await temporaryFolder(context) };
+    await mkdir(path.join(cacheDirectory(env), 'samples'), { recursive: true });
+    await chmod(cacheDirectory(env), before);
+    prepareCacheDirectory(env);
+    assert.equal((await stat(cacheDirectory(env))).mode & 0o7777, after);
+  });
+}
+
+test('a new THAW_CACHE is private', async (context) => {
+  const folder = path.join(await temporaryFolder(context), 'cache');
+  prepareCacheDirectory({ THAW_CACHE: folder });
+  assert.equal((await stat(folder)).mode & 0o777, 0o700);
 });

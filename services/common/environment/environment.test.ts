@@ -3,9 +3,9 @@ import { createServer } from 'node:http';
 import os from 'node:os';
 import { test } from 'node:test';
 import { withoutPauses } from '@thaw/cli/testing/scripted-processes.ts';
+import { foreignHost } from '../http/local-host.ts';
 import { listenAddress, listenOn } from './http-listen.ts';
 import { listenWithRetries } from './listen-with-retries.ts';
-import { foreignHost } from './local-host.ts';
 import { mlflowEnvironment, withoutMlflow } from './mlflow-environment.ts';
 
 test('the listen address defaults to a free port on the loopback interface', () => {

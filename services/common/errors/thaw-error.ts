@@ -2,6 +2,7 @@
 // contains the same facts as fields for logs and tests.
 
 import { storageProblem } from '../../setup/storage-problem.mjs';
+import { withoutUrlSecrets } from '../text/without-secrets.ts';
 import { type ErrorCode, errorCatalogue } from './catalogue.ts';
 
 /**
@@ -36,7 +37,7 @@ export class ThawError extends Error {
   readonly data: ErrorData;
 
   constructor(code: ErrorCode, message: string, options: { data?: ErrorData; cause?: unknown } = {}) {
-    super(boundedText(message), options.cause === undefined ? undefined : { cause: options.cause });
+    super(boundedText(withoutUrlSecrets(message)), options.cause === undefined ? undefined : { cause: options.cause });
     this.name = `ThawError(${code})`;
     this.code = code;
     this.data = options.data ?? {};

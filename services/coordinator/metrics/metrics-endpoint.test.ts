@@ -5,7 +5,7 @@ import { readingOf } from './progress-metrics.ts';
 
 async function anEndpoint(context: TestContext) {
   const endpoint = await openMetricsEndpoint('127.0.0.1:0');
-  context.after(endpoint.close);
+  context.after(() => endpoint.close());
   const get = (route: string) => fetch(`http://${endpoint.address}${route}`);
   const series = async () => (await (await get('/metrics')).text()).match(/^thaw_coordinator_.*/gm);
   return { endpoint, get, series };

@@ -29,7 +29,7 @@ import { makeReportPage } from '@thaw/pages/report/page/make-report-page.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { concernsOf } from '@thaw/results/concerns.ts';
 import type { Report } from '@thaw/results/report.ts';
-import { resultFiles } from '@thaw/results/result-files.ts';
+import { modelFolderFiles, type ResultFiles, resultFiles } from '@thaw/results/result-files.ts';
 import { readTrainedSamples, writeTrainedSamples } from '@thaw/results/trained-samples.ts';
 import { resampling } from '@thaw/tasks/modalities/resampling.ts';
 import { promptTurns } from '@thaw/tasks/modalities/texts/conversation.ts';
@@ -155,14 +155,8 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   await writeModel(out, model, { formats: withReadable(job.output.formats), endedAt: facts.endedAt });
   const isForPeft = await writeForPeft(out, prepared, plain, trained);
   const files = resultFiles(out);
-  await writeJsonAtomic(files.labels, prepared.manifest.classes, 'writing the labels');
-  const preprocessing = { ...prepared.job.model.preprocessing, ...resampling };
-  await writeJsonAtomic(files.preprocessing, preprocessing, 'writing the preprocessing');
-  if (state.calibration) {
-    const fitted: StoredCalibration = { version: storedCalibrationVersion, ...state.calibration };
-    await writeJsonAtomic(files.calibration, fitted, 'writing the calibration');
-  }
-  await writeThresholds(files.thresholds, state, manifest.classes);
+  for (const copy of [files, modelFolderFiles(files.modelFolder)]) await writeSettings(copy, state, prepared);
+  await writeJsonAtomic(files.inference, inferenceFields(report), 'writing the inference settings');
   const trainedSamples = prepared.trainedSamples ?? (await readTrainedSamples(files.savedSamples));
   if (trainedSamples) await writeTrainedSamples(files.trainedSamples, trainedSamples);
   await writeQuestions(files.questions, prepared);
@@ -191,6 +185,24 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   await writeFileAtomic(files.page, page, 'writing the HTML report');
   await writeJsonAtomic(files.report, timed, 'writing the report');
   return { weightsDigest: facts.weightsDigest };
+}
+
+async function writeSettings(files: ResultFiles, state: JobState, { job, manifest }: PreparedJob): Promise<void> {
+  await writeJsonAtomic(files.labels, manifest.classes, 'writing the labels');
+  const preprocessing = { ...job.model.preprocessing, ...resampling };
+  await writeJsonAtomic(files.preprocessing, preprocessing, 'writing the preprocessing');
+  if (state.calibration) {
+    const fitted: StoredCalibration = { version: storedCalibrationVersion, ...state.calibration };
+    await writeJsonAtomic(files.calibration, fitted, 'writing the calibration');
+  }
+  await writeThresholds(files.thresholds, state, manifest.classes);
+}
+
+/** `ignore` is left out, because it can name the dataset's files. */
+function inferenceFields(report: Report) {
+  const { version, name, weightsDigest, task, loss, columns, maxBadSamples, labelForm, clipSeconds, testViews } =
+    report;
+  return { version, name, weightsDigest, task, loss, columns, maxBadSamples, labelForm, clipSeconds, testViews };
 }
 
 function datasetFields({ job, labelForm, clipSeconds }: PreparedJob) {

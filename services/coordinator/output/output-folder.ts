@@ -1,17 +1,18 @@
 // A job claims its output folder with a marker file before writing to it. A folder in use by a running job is never
 // touched. A folder with another job, a finished run or a stopped run is reused only to resume or with --overwrite.
 
-import { readdir, rm } from 'node:fs/promises';
+import { readdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { makePrivate } from '@thaw/common/environment/cache-directory.ts';
 import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { fileSize } from '@thaw/common/system/path-exists.ts';
+import { fileSize, pathExists } from '@thaw/common/system/path-exists.ts';
 import { isRunning, processIdentity } from '@thaw/common/system/running-process.ts';
 import { makeFolder, temporarySuffix, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readRecord } from '@thaw/results/run-files.ts';
-import { ownSweepFiles } from '@thaw/results/sweep-files.ts';
+import { ownSweepFiles, sweepFiles } from '@thaw/results/sweep-files.ts';
 import { withLockFile } from '../adapters/lock-file.ts';
 
 const markVersion = 1;
@@ -46,6 +47,7 @@ export async function claimOutput(out: string, claim: ClaimOptions): Promise<voi
   // Check before writing anything: not even a lock file belongs in an unrelated folder.
   await refuseForeign(out);
   await makeFolder(folder).catch(failStorage(out, 'preparing the output folder'));
+  makePrivate(out);
   await withLockFile(path.join(folder, 'claim'), () => claimLocked(out, claim));
 }
 
@@ -53,6 +55,7 @@ export async function claimOutput(out: string, claim: ClaimOptions): Promise<voi
 export async function reclaimOutput(out: string): Promise<JobMarker> {
   const files = resultFiles(out);
   const existingMarker = await requireJobMarker(out);
+  makePrivate(out);
   return withLockFile(path.join(path.dirname(files.jobMark), 'claim'), async () => {
     const mark = (await readJobMarker(files.jobMark)) ?? existingMarker;
     refuseRunning(out, mark);
@@ -102,8 +105,26 @@ async function claimLocked(out: string, claim: ClaimOptions): Promise<void> {
 
 /** Removes an earlier run's files so that they are not mistaken for this run's. Content-addressed blobs stay. */
 async function removeEarlier(out: string): Promise<void> {
+  for (const run of [out, sweepFiles(out).best])
+    if (await pathExists(resultFiles(run).report)) await keepModel(run, out);
   for (const leftover of [...exportPaths(out), ...recordPaths(out)])
     await rm(leftover, { recursive: true, force: true });
+}
+
+/** Moves a finished run's export to where it stays usable until the new run has succeeded. */
+async function keepModel(run: string, out: string): Promise<void> {
+  const { previousModel } = resultFiles(out);
+  if (await pathExists(resultFiles(previousModel).report)) await removePreviousModel(out);
+  // The report comes last, so that the next claim completes an interrupted move.
+  for (const file of exportPaths('').reverse()) {
+    if (!(await pathExists(path.join(run, file)))) continue;
+    await makeFolder(path.dirname(path.join(previousModel, file)));
+    await rename(path.join(run, file), path.join(previousModel, file));
+  }
+}
+
+export function removePreviousModel(out: string): Promise<void> {
+  return rm(resultFiles(out).previousModel, { recursive: true, force: true });
 }
 
 export async function removeExport(out: string): Promise<void> {
@@ -112,7 +133,8 @@ export async function removeExport(out: string): Promise<void> {
 
 /** The files and folders that a new run may delete in its output folder. */
 export function replacedPaths(out: string): string[] {
-  return [...exportPaths(out), ...recordPaths(out), resultFiles(out).blobs];
+  const { blobs, previousModel } = resultFiles(out);
+  return [...exportPaths(out), ...recordPaths(out), blobs, previousModel];
 }
 
 /** The report is removed first, because its presence marks the export as complete. */
@@ -139,6 +161,7 @@ export async function writeJobMarker(out: string, mark: Omit<JobMarker, 'version
   const who = { pid, ...(identity !== null && { process: identity }) };
   const versioned: JobMarker = { version: markVersion, uid, name, jobDigest, ...who, state };
   await writeJsonAtomic(resultFiles(out).jobMark, versioned, 'claiming the output folder');
+  if (state === 'Succeeded') await removePreviousModel(out);
 }
 
 export function readJobMarker(file: string): Promise<JobMarker | null> {

@@ -7,6 +7,7 @@ import { groupBy } from '@thaw/common/data/group-by.ts';
 import { columnsOf, type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { shownSource } from '@thaw/common/text/without-secrets.ts';
 import { type ChangedSample, firstChangedSample } from '@thaw/datasets/changed-sample.ts';
 import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import { folderOf, locate } from '@thaw/datasets/locate-source.ts';
@@ -137,7 +138,8 @@ export function lostPart(part: string, { release }: SavedJob): ThawError {
  */
 function requireSameSamples({ job, manifest }: PreparedJob, run: Run): void {
   const { source } = run.saved.resolved.data;
-  if (job.data.source !== source) throw new ThawError('OutputConflict', `the dataset is no longer ${source}`);
+  if (job.data.source !== shownSource(source))
+    throw new ThawError('OutputConflict', `the dataset is no longer ${source}`);
   const before = new Map(labelsIn(run.manifest ?? manifest));
   for (const [id, label] of labelsIn(manifest))
     if ((before.get(id) ?? label) !== label) throw new ThawError('OutputConflict', `the label of ${id} has changed`);

@@ -20,3 +20,8 @@ export async function markOutputFile(file: string, kind: OutputKind, earlierByte
   }
   await markUnedited(file, kind);
 }
+
+/** Marks a table even if it has a signature, so that a later command can tell whether it was edited. */
+export async function markTable(file: string): Promise<void> {
+  if (await fileSize(file)) await markUnedited(file, (await signedKind(disk, file)) ?? 'labelFile');
+}

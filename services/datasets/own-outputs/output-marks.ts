@@ -60,6 +60,13 @@ export async function markUnedited(file: string, kind: OutputKind): Promise<void
   await markOutputs(path.dirname(file), [{ kind, name: path.basename(file), sha256: await digestOfFile(file) }]);
 }
 
+/** Whether a file still has the contents with which it was marked. */
+export async function isUnedited(file: string): Promise<boolean> {
+  const marks = readMarks(path.dirname(file)).filter(({ name }) => name === path.basename(file));
+  const digest = marks.length > 0 && (await digestOfFile(file).catch(() => null));
+  return marks.some(({ sha256 }) => sha256 === digest);
+}
+
 /** The SHA-256 of a file, or of its first `bytes`. */
 export async function digestOfFile(file: string, bytes = Number.POSITIVE_INFINITY): Promise<string> {
   const hash = createHash('sha256');

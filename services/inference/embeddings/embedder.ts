@@ -20,7 +20,7 @@ import { suggestSimilarFile } from '@thaw/terminal/command/similar-file.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isOutputInBucket, openModelAt } from '../model/model-location.ts';
-import { openTrainedModel, readsPairs, type TrainedModel } from '../model/open-trained-model.ts';
+import { modelLayouts, openTrainedModel, readsPairs, type TrainedModel } from '../model/open-trained-model.ts';
 import { type EmbedderOptions, type OpenedEmbedder, openPretrainedEmbedder } from './pretrained-embedder.ts';
 
 export interface Embedder extends OpenedEmbedder, Pick<TrainedModel, 'clipSeconds'> {
@@ -56,7 +56,8 @@ export async function openEmbedder(world: World, model: string, options: Embedde
     throw new ThawError('SourceNotFound', `${model}: does not exist; ${expected}${remedy}`);
   }
   const isOutputFolder =
-    location !== null && [resultFiles(location).report, resultFiles(location).jobMark].some(existsSync);
+    location !== null &&
+    [...modelLayouts(location).map(({ report }) => report), resultFiles(location).jobMark].some(existsSync);
   const fullModel = isOutputFolder
     ? await openTrainedEmbedder(model, options, () => openTrainedModel(location, world))
     : await openPretrainedEmbedder(world, source, options);

@@ -7,36 +7,31 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { makeFolder } from '@thaw/common/system/write-file.ts';
 import { mountedPath } from '@thaw/datasets/storage/mounts.ts';
 import { weightsFileName } from '@thaw/models/keras/write-layers-model.ts';
-import { resultFiles } from '@thaw/results/result-files.ts';
+import type { ResultFiles } from '@thaw/results/result-files.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isBucketAddress, type SampleObject } from '../inputs/input-buckets.ts';
 import { copyObject } from '../inputs/input-downloads.ts';
-import { openTrainedModel, type TrainedModel } from './open-trained-model.ts';
+import { modelLayouts, openTrainedModel, type TrainedModel } from './open-trained-model.ts';
 
-const files = resultFiles('');
-const settingFiles = [
-  ...[files.report, files.labels, files.preprocessing, files.calibration, files.thresholds],
-  ...[files.graph, files.tokenizer, files.tokenizerConfig, files.transformersConfig, files.trainedSamples],
-];
-/** In the order in which readWeights() prefers them. Only one format is downloaded. */
-const weightFormats = [
-  [files.safetensors],
-  [files.modelJson, path.join(files.modelFolder, weightsFileName)],
-  [files.kerasArchive],
-  [files.kerasH5],
-] as const;
+function settingFiles(files: ResultFiles): string[] {
+  return [
+    ...[files.report, files.labels, files.preprocessing, files.calibration, files.thresholds],
+    ...[files.graph, files.tokenizer, files.tokenizerConfig, files.transformersConfig, files.trainedSamples],
+  ];
+}
 
 /** Opens the output folder at a path or an s3:// address. Throws as openTrainedModel() does, or the errors of a bucket. */
 export async function openModelAt(context: InferenceContext, out: string): Promise<TrainedModel> {
   const { world, scratch } = context;
   if (!isBucketAddress(out)) return openTrainedModel(path.resolve(world.cwd, out), world);
-  if (!(await isOutputInBucket(context, out))) {
-    const expected = 'expected a copy of the output folder of a finished `thaw run`';
-    throw new ThawError('SourceNotFound', `${out}: found no ${files.report}; ${expected}`);
+  const files = await layoutInBucket(context, out);
+  if (!files) {
+    const expected = 'expected a copy of the model folder or output folder of a finished `thaw run`';
+    throw new ThawError('SourceNotFound', `${out}: found no inference.json or report.json; ${expected}`);
   }
   const folder = path.join(scratch, 'trained-model');
-  await makeFolder(resultFiles(folder).modelFolder).catch(failStorage(folder, `downloading ${out}`));
-  for (const name of [...settingFiles, ...(await weightFiles(context, out))]) {
+  await makeFolder(path.join(folder, files.modelFolder)).catch(failStorage(folder, `downloading ${out}`));
+  for (const name of [...settingFiles(files), ...(await weightFiles(context, out, files))]) {
     const object = await objectAt(context, out, name);
     if (object) await copyObject(object, path.join(folder, name));
   }
@@ -47,10 +42,22 @@ export async function openModelAt(context: InferenceContext, out: string): Promi
 }
 
 export async function isOutputInBucket(context: InferenceContext, model: string): Promise<boolean> {
-  return isBucketAddress(model) && (await objectAt(context, model, files.report)) !== undefined;
+  return isBucketAddress(model) && (await layoutInBucket(context, model)) !== undefined;
 }
 
-async function weightFiles(context: InferenceContext, out: string): Promise<readonly string[]> {
+async function layoutInBucket(context: InferenceContext, out: string): Promise<ResultFiles | undefined> {
+  for (const files of modelLayouts('')) if (await objectAt(context, out, files.report)) return files;
+  return undefined;
+}
+
+/** Only one format is downloaded: the one that readWeights() prefers. */
+async function weightFiles(context: InferenceContext, out: string, files: ResultFiles): Promise<readonly string[]> {
+  const weightFormats = [
+    [files.safetensors],
+    [files.modelJson, path.join(files.modelFolder, weightsFileName)],
+    [files.kerasArchive],
+    [files.kerasH5],
+  ] as const;
   for (const names of weightFormats) if (await objectAt(context, out, names[0])) return names;
   return [];
 }

@@ -14,7 +14,7 @@ import type { Loss } from '@thaw/graph/output-spec.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import { readGraph } from '@thaw/results/read-graph.ts';
 import { readJsonFile, readVersionedFile } from '@thaw/results/read-json-file.ts';
-import { type ResultFiles, resultFiles } from '@thaw/results/result-files.ts';
+import { modelFolderFiles, type ResultFiles, resultFiles } from '@thaw/results/result-files.ts';
 import { withoutResampling } from '@thaw/tasks/modalities/resampling.ts';
 import { type TestViews, testViewsSchema } from '@thaw/tasks/modalities/test-views.ts';
 import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
@@ -93,8 +93,7 @@ export async function openTrainedModel(
   out: string,
   cache: { readonly cacheDirectory?: string } = {},
 ): Promise<TrainedModel> {
-  const files = resultFiles(out);
-  await requireFinished(out, files);
+  const files = await finishedFiles(out);
   const report = await readVersionedFile(files.report, { schema: reportSchema, version: reportVersion });
   const modality = modalityOf(report.task);
   const labels = await readJsonFile(files.labels, labelsSchema);
@@ -162,10 +161,17 @@ async function readThresholds(file: string, labels: readonly string[]): Promise<
   });
 }
 
+/** The layouts of a trained model: an output folder, a copy of only its model folder, and that folder itself. */
+export function modelLayouts(out: string): ResultFiles[] {
+  const files = resultFiles(out);
+  return [files, modelFolderFiles(files.modelFolder), modelFolderFiles(out)];
+}
+
 /**
  * Throws if the run has not finished. The report is written last, so its presence means that the output is complete.
  */
-async function requireFinished(out: string, files: ResultFiles): Promise<void> {
+async function finishedFiles(out: string): Promise<ResultFiles> {
+  const files = resultFiles(out);
   const entries = await readdir(out).catch(async (cause: NodeJS.ErrnoException) => {
     const what =
       cause.code === 'ENOTDIR' ? 'is not a folder' : cause.code === 'ENOENT' ? 'does not exist' : cause.message;
@@ -173,11 +179,15 @@ async function requireFinished(out: string, files: ResultFiles): Promise<void> {
     const expected = `expected the output folder of a finished \`thaw run\`${suggestion}`;
     throw new ThawError('SourceNotFound', `${out}: ${what}; ${expected}`, { cause });
   });
-  if (entries.includes('report.json')) return;
+  if (entries.includes('report.json')) return files;
   const mark = await readJobMarker(files.jobMark);
   const isUnfinished = mark !== null && mark.state !== 'Succeeded';
+  for (const layout of mark === null ? modelLayouts(out) : []) if (await pathExists(layout.report)) return layout;
   const found = isUnfinished ? `a run of "${mark.name}" that is not finished (${mark.state})` : 'no report.json';
-  const advice = isUnfinished ? '; wait for it, or run the job again' : '';
+  const previous = (await pathExists(files.previousModel))
+    ? `. The model that it replaces is in ${files.previousModel}`
+    : '';
+  const advice = isUnfinished ? `; wait for it, or run the job again${previous}` : '';
   throw new ThawError(
     'SourceNotFound',
     `${out}: found ${found}; expected the output folder of a finished \`thaw run\`${advice}`,

@@ -4,11 +4,11 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { markOutputs, readMarks } from '@thaw/datasets/own-outputs/output-marks.ts';
-import { unmarkedMask } from '@thaw/results/migration/unmarked-outputs.ts';
+import { drawingsMarkName, unmarkedMask } from '@thaw/results/migration/unmarked-outputs.ts';
 import { isForeignFile } from '@thaw/terminal/command/local-paths.ts';
 import type { Destination } from '@thaw/terminal/command/protect-inputs.ts';
 
-/** Marks the files before they are written. Throws OutputConflict for a mask of the user's, or StorageFailed. */
+/** Marks the files before they are written. Throws OutputConflict for an image of the user's, or StorageFailed. */
 export async function claimDrawings({ option, writes: files = [] }: Destination): Promise<void> {
   const writes = [...files];
   const [first] = writes;
@@ -16,8 +16,10 @@ export async function claimDrawings({ option, writes: files = [] }: Destination)
   const folder = path.dirname(first);
   const kind = option === '--masks' ? 'mask' : 'drawing';
   const marked = new Set(readMarks(folder).map(({ name }) => name));
-  for (const file of kind === 'mask' ? writes : []) {
-    if (marked.has(path.basename(file)) || !existsSync(file) || !(await isForeignFile(file, unmarkedMask))) continue;
+  const hasOnlyOutputs = existsSync(path.join(folder, drawingsMarkName));
+  for (const file of hasOnlyOutputs && kind === 'drawing' ? [] : writes) {
+    if (marked.has(path.basename(file)) || !existsSync(file)) continue;
+    if (kind === 'mask' && !(await isForeignFile(file, unmarkedMask))) continue;
     const found = `${file} exists and was not written by \`thaw predict\``;
     throw new ThawError('OutputConflict', `${option}: ${found}; choose another folder, or remove the file first`);
   }

@@ -5,7 +5,7 @@ import { access, lstat, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/
 import path from 'node:path';
 import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder, putInPlace, writeAtomicWith, writeFileAtomic } from '@thaw/common/system/write-file.ts';
-import { requireLocalPath, requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
+import { isDevice, requireLocalPath, requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isBucketAddress } from '../inputs/input-buckets.ts';
 import {
@@ -37,7 +37,7 @@ export async function diskOutput(
   // Symlinks, pipes and devices such as /dev/stdout are written to, not replaced.
   const isReplaced = replacesLinks || ((await lstat(file).catch(() => null))?.isFile() ?? true);
   const isDurable =
-    (isReplaced || !/^\/(dev|proc)\//.test(file)) &&
+    (isReplaced || !isDevice(file)) &&
     (await access(folder, constants.W_OK).then(() => true, isReplaced ? fail : () => false));
   const partial = isDurable ? file + partialSuffix : path.join(scratch, 'partial');
   const staging = path.join(partial, 'thaw-staging');

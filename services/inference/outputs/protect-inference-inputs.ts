@@ -2,11 +2,11 @@
 
 import path from 'node:path';
 import { mountedAddress } from '@thaw/datasets/storage/mounts.ts';
-import { resultPaths } from '@thaw/results/result-files.ts';
 import { type Destination, protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isBucketAddress } from '../inputs/input-buckets.ts';
 import { fromStdin } from '../inputs/named-file.ts';
+import { modelLayouts } from '../model/open-trained-model.ts';
 
 export interface InputArguments {
   readonly model: string;
@@ -21,7 +21,8 @@ export async function protectInferenceInputs(
 ): Promise<void> {
   function* inputs(): Generator<string> {
     for (const name of names.length > 0 ? names : [fromStdin]) yield name === fromStdin ? '/dev/stdin' : name;
-    for (const file of resultPaths('')) yield isBucketAddress(model) ? `${model}/${file}` : path.join(model, file);
+    for (const file of modelLayouts('').flatMap((files) => Object.values(files)))
+      yield isBucketAddress(model) ? `${model}/${file}` : path.join(model, file);
     for (const file of listedFiles) yield mountedAddress(file);
   }
   for (const destination of destinations) await protectInputs(world, destination, inputs());

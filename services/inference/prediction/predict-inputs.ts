@@ -6,11 +6,12 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { csvLines } from '@thaw/common/text/csv-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { markOutputFile } from '@thaw/datasets/own-outputs/mark-file.ts';
+import { markTable } from '@thaw/datasets/own-outputs/mark-file.ts';
 import type { Modality } from '@thaw/tasks/modalities/modality.ts';
 import { readText } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { inferenceCommand, labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { typedPath } from '@thaw/terminal/command/paths.ts';
+import { protectForeignFile } from '@thaw/terminal/command/protect-inputs.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
@@ -64,6 +65,7 @@ export async function predictInputs(
   const samples = samplesInPart(listed.files, part);
   const drawings = await drawingDestinations(context, result, options, samples);
   await protectInferenceInputs(context, [...tables, ...drawings], { model: out, names });
+  for (const destination of [...tables, ...drawings]) protectForeignFile(destination);
   const imageFolders = modalityOf(result.task).windows ? [] : [options.draw, options.masks].flatMap((one) => one || []);
   if (imageFolders.length > 0) for (const destination of drawings) await claimDrawings(destination);
   downloads.expect(samples);
@@ -106,7 +108,8 @@ export async function predictInputs(
   else if (output && journal) {
     const write = async (): Promise<void> => {
       await (part ? writePart(output, journal, errors) : writeCsv(output, journal));
-      await markTable(output);
+      if (output.folder !== null && output.partial.shown !== null)
+        await markTable(path.join(output.folder, output.name));
       writeText(world.stderr, `${plural(journal.count, 'prediction')} in ${plainText(csv ?? '')}\n`);
     };
     const ending = journalEnding(unreadable.isFailure(total, part), part);
@@ -167,10 +170,6 @@ function identified(sample: NamedFile, fields: NamedPrediction['fields']): Named
 function writeCsv(output: OutputFile, journal: ResultJournal<SavedPrediction>): Promise<void> {
   const cellsOf = sampleCells(journal.finished(), output.partial.shown === null ? null : output.folder);
   return output.write({ name: output.name, chunks: predictionsCsv(() => csvRows(journal, cellsOf), output.folder) });
-}
-
-async function markTable({ folder, name, partial }: OutputFile): Promise<void> {
-  if (folder !== null && partial.shown !== null) await markOutputFile(path.join(folder, name), 'labelFile');
 }
 
 /** A part also stores its `errors`, because a pod's log may be gone when its output is read. */

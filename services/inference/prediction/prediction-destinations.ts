@@ -1,10 +1,12 @@
 // Lists the files that `thaw predict` writes, for the check against its inputs.
 
 import path from 'node:path';
+import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { headOf } from '@thaw/datasets/formats/records/read-text.ts';
+import { isUnedited } from '@thaw/datasets/own-outputs/output-marks.ts';
 import { kindOf, mountedPath, withMount } from '@thaw/datasets/storage/mounts.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-import { isForeignFile } from '@thaw/terminal/command/local-paths.ts';
+import { isDevice } from '@thaw/terminal/command/local-paths.ts';
 import type { Destination } from '@thaw/terminal/command/protect-inputs.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import { isBucketAddress } from '../inputs/input-buckets.ts';
@@ -49,7 +51,8 @@ export async function drawingDestinations(
 }
 
 async function isForeignTable({ world, buckets }: InferenceContext, name: string): Promise<boolean> {
-  if (!isBucketAddress(name)) return isForeignFile(path.resolve(world.cwd, name), predictionsHeader);
+  const local = path.resolve(world.cwd, name);
+  if (!isBucketAddress(name)) return !isDevice(local) && Boolean(await fileSize(local)) && !(await isUnedited(local));
   const [bucket, file] = [await buckets.include(name), mountedPath(name)];
   const read = async () => kindOf(file) === 'file' && !predictionsHeader.test(String(await headOf(file)));
   return withMount(bucket.location, bucket, read);

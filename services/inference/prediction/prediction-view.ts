@@ -3,6 +3,7 @@
 import path from 'node:path';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { markTable } from '@thaw/datasets/own-outputs/mark-file.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
 import { segmentsPage } from '@thaw/pages/actions/segments-page.ts';
 import type { CutText } from '@thaw/tasks/modalities/modality.ts';
@@ -137,6 +138,7 @@ export async function writeSegments(
   );
   const { table, page } = segmentFiles(folder);
   await writeFileAtomic(table, segmentsCsv(videos, folder), activity);
+  await markTable(table);
   await writeFileAtomic(page, segmentsPage(name, shown), activity);
   return page;
 }

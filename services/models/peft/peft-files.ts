@@ -95,7 +95,11 @@ const taskTypes: Partial<Record<ResolvedJob['task'], string>> = {
 };
 
 function sourceOf({ job, pretrained }: ModelWithAdapters): object {
-  const name = job.model.source.replace(/^(hf|file):/, '').replace(/@[^@]*$/, '');
+  // The adapters are shared, so they name a local model without its path.
+  const { source } = job.model;
+  const name = source.startsWith('file:')
+    ? path.basename(source.slice('file:'.length))
+    : source.replace(/^hf:|@[^@]*$/g, '');
   return { base_model_name_or_path: name, revision: pretrained?.commit ?? null };
 }
 

@@ -1,4 +1,5 @@
-// OUT/README.md: the model card, for people who receive the model without having trained it.
+// OUT/README.md: the model card, for people who receive the model without having trained it. It has no samples, file
+// names or local paths.
 
 import { markdownCode, markdownText } from '@thaw/common/text/markdown-text.ts';
 import { metricValueText, none, plural, shareText } from '@thaw/common/text/number-text.ts';
@@ -59,7 +60,7 @@ export function modelCard(
     '',
     `${modelDescription(report.task, report.test.classes)}, fine-tuned in ${stages} ${stages === 1 ? 'stage' : 'stages'} by Thaw.`,
     '',
-    `**Pretrained model.** ${markdownText(origin)}`,
+    `**Pretrained model.** ${markdownText(withoutFolders(origin))}`,
     '',
     ...testLines(report),
     '',
@@ -67,7 +68,6 @@ export function modelCard(
       ? [`On the test set, \`thaw predict\` has ${operatingPointText(test.operatingPoint)}.`, '']
       : []),
     ...testViewLines(report),
-    ...completionLines(report),
     '## Use',
     '',
     ...useLines(job, { isForPeft, hasConfig }),
@@ -88,7 +88,7 @@ export function modelCard(
     '| --- | --- | --- | --- | --- | --- | --- |',
     ...report.stages.map((_, i) => stageRow(job, report, i)),
     '',
-    `- data: ${markdownText(job.data.source)} (${samplesSentence(report)}), digest \`${report.dataDigest}\``,
+    `- data: ${samplesSentence(report)}, digest \`${report.dataDigest}\``,
     `- unreadable samples skipped: ${Object.values(report.badSamples.counts).reduce((sum, count) => sum + count, 0)}`,
     ...(report.head ? [`- head: ${markdownText(chosenHeadText(report.head))}`] : []),
     `- augmentation: ${job.data.augment.map(({ kind }) => kind).join(', ') || 'none'}`,
@@ -98,11 +98,15 @@ export function modelCard(
       ? [`- not reproducible from step ${report.engineChange.step}, where the engine changed`]
       : []),
     ...(report.corrections ?? []).map((one) => `- correction: ${markdownText(correctionText(one))}`),
-    ...(report.warnings ?? []).map((warning) => `- warning: ${markdownText(warning)}`),
+    ...(report.warnings?.length ? [`- ${plural(report.warnings.length, 'warning')} in the run's report`] : []),
     `- job \`${report.jobDigest}\``,
     `- weights \`${report.weightsDigest}\``,
     '',
   ].join('\n');
+}
+
+function withoutFolders(origin: string): string {
+  return origin.replace(/(?<=^|\s)(file:|\.{0,2}\/).*\/(?=[^/])/, '');
 }
 
 function testLines(report: Report): string[] {
@@ -151,19 +155,6 @@ function testViewLines({ testViews }: Report): string[] {
 function beforeText({ baseline }: Report, name: string): string {
   const before = baseline?.[name];
   return before === undefined ? '' : ` (${metricText(name, before)} before training)`;
-}
-
-/** Returns a table of the model's generations for held-out prompts. */
-function completionLines({ task, completions = [] }: Report): string[] {
-  if (completions.length === 0) return [];
-  return [
-    task === 'chat'
-      ? '| test question | reply before training | reply after training |'
-      : '| test prompt | completion before training | completion after training |',
-    '| --- | --- | --- |',
-    ...completions.map((one) => `| ${[one.prompt, one.before, one.after].map(markdownText).join(' | ')} |`),
-    '',
-  ];
 }
 
 function validationText(validation: Metrics): string {

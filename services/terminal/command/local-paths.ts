@@ -46,7 +46,12 @@ const signatureBytes = 4096;
 
 /** Whether a file has contents whose start lacks `signature`, which marks a command's own output. */
 export async function isForeignFile(file: string, signature: RegExp): Promise<boolean> {
-  if (!(await fileSize(file))) return false;
+  if (isDevice(file) || !(await fileSize(file))) return false;
   const head = await text(createReadStream(file, { end: signatureBytes })).catch(() => null);
   return head === null || !signature.test(head);
+}
+
+/** Whether a path is one like /dev/stdout, which the shell may have redirected to a file. */
+export function isDevice(file: string): boolean {
+  return /^\/(dev\/(?!shm\/)|proc\/)/.test(file);
 }

@@ -52,6 +52,13 @@ export async function protectInputs(
   }
 }
 
+/** Throws OutputConflict if the first written file is the user's. Call it last, because an input gets a better message. */
+export function protectForeignFile({ option, writes: [name] = [], isForeign }: Destination): void {
+  if (!isForeign) return;
+  const found = `${name} was not written by this command, or has been edited`;
+  throw new ThawError('OutputConflict', `${option}: ${found}; choose another ${option}, or remove the file first`);
+}
+
 /** Whether two absolute paths lead to the same file or folder, which need not exist yet. */
 export function isSameDestination(one: string, other: string): boolean {
   const keyOf = (location: string): string =>

@@ -44,7 +44,7 @@ async function predictJobOnCpus(): Promise<string> {
 const s3Curl =
   'curl -sf --aws-sigv4 aws:amz:us-east-1:s3 -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H x-amz-content-sha256:UNSIGNED-PAYLOAD';
 const listLabels = `${s3Curl} "$AWS_ENDPOINT_URL/videos?list-type=2&prefix=labels"`;
-const uploadModel = `(cd out/videos && for file in $(find * -type f); do ${s3Curl} -T "$file" "$AWS_ENDPOINT_URL/videos/models/videos/$file" || exit; done)`;
+const uploadModel = `(cd out/videos/model && for file in $(find * -type f); do ${s3Curl} -T "$file" "$AWS_ENDPOINT_URL/videos/models/videos/$file" || exit; done)`;
 const secondPod = '-l job-name=predict,batch.kubernetes.io/job-completion-index=1';
 const comparedParts = [
   'thaw predict out/videos s3://videos/new --csv local.csv',

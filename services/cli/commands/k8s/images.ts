@@ -5,9 +5,9 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { version } from '@thaw/common/system/version.ts';
 import { ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
-import { requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
+import { isForeignFile, requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
 import { typedPath } from '@thaw/terminal/command/paths.ts';
-import { protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
+import { protectForeignFile, protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
@@ -117,6 +117,10 @@ async function push(
   const writes = Object.values(overlayFiles(folder));
   for (const file of writes) await requireWritableFile(file, 'writing --overlay');
   await protectInputs(world, { option: '--overlay', writes }, [overlayFiles(base).kustomization]);
+  for (const file of writes) {
+    const isForeign = await isForeignFile(file, /^# Written by `thaw k8s images push`/);
+    protectForeignFile({ option: '--overlay', writes: [file], isForeign });
+  }
   const builder = await findBuilder(options.with, world.env);
   const pushed: [ImageName, PushedImage][] = [];
   for (const { name } of images) {

@@ -1,0 +1,90 @@
+// Runs a job whose addresses carry a secret and whose samples have telling names, and looks for both in its outputs.
+
+import assert from 'node:assert/strict';
+import { cp, mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { text } from 'node:stream/consumers';
+import { after, it } from 'node:test';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
+import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
+import { serveHttp } from '../support/loopback-server.ts';
+import { killAll, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
+
+const [secret, sampleName] = ['canary-secret', 'canary-name'];
+const cwd = await temporaryFolder({ after });
+const at = (...names: string[]): string => path.join(cwd, ...names);
+const tracked: string[] = [];
+const address = await serveHttp({ after }, async (request, response) => {
+  const { pathname, search } = new URL(request.url ?? '', 'http://host');
+  if (pathname.startsWith('/api/')) {
+    tracked.push(`${request.url} ${await text(request)}`);
+    return void response.end(JSON.stringify({ experiment: { experiment_id: '1' }, run: { info: { run_id: 'a' } } }));
+  }
+  if (!pathname.endsWith('.png') && search !== `?sig=${secret}`) return void response.writeHead(403).end();
+  await readFile(at(pathname)).then(
+    (bytes) => response.end(bytes),
+    () => response.writeHead(404).end(),
+  );
+});
+const url = `http://${address}`;
+const sources = {
+  model: { source: `${url}/model/model.json?sig=${secret}` },
+  data: { source: `${url}/table.csv?sig=${secret}` },
+};
+await writeTinyJob(cwd, { images: { perClass: 20 }, changes: { spec: sources } });
+const rows = [];
+for (const label of await readdir(at('images'))) {
+  for (const name of await readdir(at('images', label))) {
+    rows.push(`images/${label}/${sampleName}-${name},${label}\n`);
+    await rename(at('images', label, name), at('images', label, `${sampleName}-${name}`));
+  }
+}
+await writeFile(at('images', 'circle', `${sampleName}-000.png`), 'corrupt');
+await writeFile(at('table.csv'), `path,label\n${rows.join('')}`);
+const options = { cwd, isolated: true, env: { MLFLOW_TRACKING_URI: url.replace('//', `//me:${secret}@`) } };
+const run = await runThaw(['run', 'job.yaml'], options);
+const predict = (model: string) => thawOutput(['predict', model, 'images/square', '--json'], options);
+
+async function filesWith(word: string, folder: string): Promise<string[]> {
+  const found = [];
+  for (const name of await readdir(folder, { recursive: true }))
+    if ((await readFile(path.join(folder, name)).catch(() => '')).includes(word)) found.push(name);
+  return found;
+}
+
+it('the secret is only in the job file that a resume needs', async () => {
+  assert.equal(run.status, 0, run.said);
+  assert.deepEqual(await filesWith(secret, at('out')), ['.thaw/given-job.json']);
+  assert.match(tracked.join(), /table\.csv/);
+  const printed = [run.stdout, run.stderr, ...tracked];
+  for (const line of ['plan job.yaml --explain', 'plan job.yaml --json', 'validate job.yaml', 'status out']) {
+    const { stdout, stderr } = await runThaw(line.split(' '), options);
+    printed.push(stdout, stderr);
+  }
+  assert.deepEqual(
+    printed.filter((one) => one.includes(secret)),
+    [],
+  );
+});
+
+it('other users cannot enter the output folder', async () => assert.equal((await stat(at('out'))).mode & 0o77, 0));
+
+it('the model folder and the card have no sample names or local paths, and are all that prediction needs', async () => {
+  await mkdir(at('shared'));
+  for (const name of ['model', 'README.md']) await cp(at('out', name), at('shared', name), { recursive: true });
+  assert.notDeepEqual(await filesWith(sampleName, at('out')), []);
+  for (const word of [sampleName, cwd]) assert.deepEqual(await filesWith(word, at('shared')), []);
+  const expected = await predict('out');
+  for (const model of ['shared', 'shared/model']) assert.equal(await predict(model), expected);
+});
+
+it('--overwrite keeps the earlier model until the new run has succeeded', async () => {
+  const expected = await predict('out');
+  const killed = await startThaw(['run', 'job.yaml', '--overwrite', '--json', '--set', 'train.seed=8'], options);
+  await until(killed, () => killed.stdout().includes('jobStarted'));
+  await killAll(killed);
+  assert.match((await runThaw(['predict', 'out', 'images/square'], options)).stderr, /out\/previous-model/);
+  assert.equal(await predict('out/previous-model'), expected);
+  await thawOutput(['run', '--resume', 'out'], options);
+  assert.ok(!(await readdir(at('out'))).includes('previous-model'));
+});
