@@ -50,6 +50,7 @@ import { blobMetrics, callMetrics, sampleMetrics } from './metrics/traffic-metri
 import { resultExporter } from './output/export-result.ts';
 import { removeExport } from './output/output-folder.ts';
 import { removeRunAddress, writeRunAddress } from './output/run-address.ts';
+import { recordingPacks } from './output/used-packs.ts';
 import { recoveredCheckpoints, recoveredState } from './resume/recover-state.ts';
 import { readHistory } from './resume/run-history.ts';
 import { loadCheckpoint, type StartOptions, type StartState, startState, stateLost } from './resume/start-state.ts';
@@ -398,13 +399,14 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
 
 function featureStore(
   prepared: PreparedJob,
-  { cacheDirectory, replaced, isBucketReadOnly }: RunOptions,
+  { out, cacheDirectory, replaced, isBucketReadOnly }: RunOptions,
 ): PackFolder | PackBucket {
   if (prepared.sharedBucket) return packBucket(prepared.sharedBucket, isBucketReadOnly);
   const { root, budget } = sharedFeatureFolder(prepared, { cacheDirectory, isWorkspace: replaced !== undefined });
   // Preprocessing pods may still be writing when the first trainer reserves room for only a few rows.
   const jobBytes = replaced && canPreprocess(prepared) ? sumOf(featureLevelBytes(prepared)) : 0;
-  return packFolder(root, (space) => budget({ ...space, neededBytes: Math.max(space.neededBytes, jobBytes) }));
+  const store = packFolder(root, (space) => budget({ ...space, neededBytes: Math.max(space.neededBytes, jobBytes) }));
+  return replaced ? recordingPacks(store, out) : store;
 }
 
 /** Runs the job and logs its progress to TensorBoard and MLflow. */

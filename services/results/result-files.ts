@@ -82,6 +82,8 @@ export interface ResultFiles {
   readonly testedFold: string;
   /** The trained tensors of a served run, which later runs use to test it again. */
   readonly trained: string;
+  /** Lists the job's part of a workspace's feature store. */
+  readonly usedPacks: string;
   /** Identifies the job's MLflow run. */
   readonly mlflow: string;
   /** Folder with content-addressed files, such as checkpoints. */
@@ -148,6 +150,7 @@ function filesIn(out: string, modelFolder: string): ResultFiles {
     savedSamples: path.join(out, '.thaw', 'dataset', 'samples.json'),
     testedFold: path.join(out, '.thaw', 'tested-fold.json'),
     trained: path.join(out, '.thaw', 'trained.safetensors'),
+    usedPacks: path.join(out, '.thaw', 'used-packs.txt'),
     mlflow: path.join(out, '.thaw', 'mlflow.json'),
     blobs: path.join(out, '.thaw', 'blobs'),
     broker: path.join(out, '.thaw', 'broker'),

@@ -5,7 +5,9 @@ import { lstat, readdir, readFile, readlink, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { featureFolder } from '@thaw/common/features/pack-store.ts';
 import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { removeOwnPacks } from '@thaw/coordinator/output/used-packs.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { markUploadComplete, markUploadStarted } from '@thaw/fetching/upload-markers.ts';
 import { leakOf, mainMetric } from '@thaw/results/metric-text.ts';
@@ -95,7 +97,7 @@ async function handleRequest(channel: Channel, request: WorkspaceRequest, worksp
       return channel.end();
     }
     case 'delete':
-      await deleteResult(resolveInside(root, request.folder));
+      await deleteResult(resolveInside(root, request.folder), workspace);
       return channel.send({});
     default:
       throw new ThawError('VersionUnknown', "the workspace's image does not support this request; use a newer image");
@@ -187,7 +189,7 @@ async function storedResults(folder: string): Promise<StoredResult[]> {
  * Deletes an output folder: the report first and the marker last, so that a partly deleted folder is still listed but
  * never looks complete.
  */
-async function deleteResult(folder: string): Promise<void> {
+async function deleteResult(folder: string, { cacheDirectory }: Workspace): Promise<void> {
   const { jobMark, report } = resultFiles(folder);
   if ((await readJobMarker(jobMark)) === null)
     throw new ThawError('SourceNotFound', `${folder} contains no job output`);
@@ -195,6 +197,7 @@ async function deleteResult(folder: string): Promise<void> {
   try {
     // The name of a recurring job is a symlink to the output folder of one of its runs.
     if ((await lstat(folder)).isSymbolicLink()) return await rm(folder);
+    await removeOwnPacks(folder, path.join(cacheDirectory, featureFolder));
     const names = await filesBelow(folder, { withHidden: true });
     const others = names.map((name) => path.join(folder, name)).filter((file) => file !== jobMark);
     for (const file of [report, ...others]) await rm(file, { force: true });
