@@ -52,6 +52,19 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./quality/lora-recipe.ts')).benchLoraRecipe,
       accumulates: true,
     },
+    'large-lora': {
+      summary: "Kinds of step and compact copies at the main job's batch, in PyTorch",
+      note: 'Takes minutes on a GPU, and a day on a CPU. Results accumulate.',
+      options: {
+        sizes: '48000 (training clips)',
+        methods: 'all, such as synchronous,overlapped,local',
+        passes: '3 (seeds)',
+        python: 'PROGRAM (has PyTorch and transformers; default: pinned packages)',
+        folder: 'PATH (keeps the clips)',
+      },
+      load: async () => (await import('./quality/large-lora.ts')).benchLargeLora,
+      accumulates: true,
+    },
     'video-lora': {
       summary: 'The LoRA stage on GRID: restarts, overlap and bfloat16',
       note: 'Takes three hours of CPU time. Results accumulate.',
@@ -138,6 +151,16 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       },
       accumulates: true,
       load: async () => (await import('./compile/roofline.ts')).benchRoofline,
+    },
+    'gpu-step': {
+      summary: "The main job's LoRA step vs. eager and compiled PyTorch, on a GPU",
+      note: 'Needs an NVIDIA GPU with 40 GB. Results accumulate.',
+      options: {
+        methods: 'fusedAttention,bfloat16,off,eager,compiled',
+        python: 'PROGRAM (has PyTorch, transformers and PEFT; default: pinned packages)',
+      },
+      accumulates: true,
+      load: async () => (await import('./compile/gpu-step.ts')).benchGpuStep,
     },
     'compiled-hosts': {
       summary: 'The compiled LoRA stage on several simulated hosts vs. one',

@@ -36,5 +36,5 @@ export async function openStages(prepared: PreparedJob, mode: CompileMode) {
     const program = model.stageProgram(programOptions(context, shape, stage));
     return { program, batch: batchOfProbe(context, refs, program.features(input), { microBatch, count: microBatch }) };
   };
-  return { model: loaded.model, input, open };
+  return { model: loaded.model, engineClass: loaded.engine.engineClass, input, open };
 }

@@ -16,6 +16,8 @@ import sharp from 'sharp';
 import { cacheDirectory } from '../../services/setup/cache-folder.mjs';
 
 const [side, frames, glyphSide, tileSide] = [48, 8, 28, 4];
+/** A twin's name does not reveal its original. */
+const twinNumbersFrom = 900_000;
 const directions = { right: [1, 0], left: [-1, 0], down: [0, 1], up: [0, -1] } as const;
 
 /** The range of each digit's 500 images that a split uses. `new` stands for videos that arrive after training. */
@@ -42,6 +44,21 @@ export async function writeMovingDigits(folder: string, split: DigitSplit, clips
   };
   const missing = classes.filter(({ name }) => !existsSync(path.join(folder, name)));
   await pMap(missing, writeClass, { concurrency: availableParallelism() + 1 });
+}
+
+/** Encodes `count` clips of one folder again, at a lower quality and another size, into the same classes of another. */
+export async function writeTwins(from: string, to: string, count: number): Promise<void> {
+  const classes = (await readdir(from)).sort();
+  const writeTwin = async (index: number): Promise<void> => {
+    const [name, clip] = [classes[index % classes.length] as string, Math.floor(index / classes.length)];
+    const twin = path.join(to, name, `${twinNumbersFrom + clip}.mp4`);
+    if (existsSync(twin)) return;
+    const encoding = `-vf scale=64:64 -threads 1 -c:v libx264 -crf ${28 + (index % 5)} -f mp4`.split(' ');
+    const input = ['-v', 'error', '-nostdin', '-y', '-i', path.join(from, name, `${clip}.mp4`)];
+    await promisify(execFile)(await ffmpegProgram(), [...input, ...encoding, `${twin}.partial`]);
+    await rename(`${twin}.partial`, twin);
+  };
+  await pMap(Array(count).keys(), writeTwin, { concurrency: availableParallelism() });
 }
 
 async function readGlyphs(split: DigitSplit): Promise<Glyphs> {

@@ -32,6 +32,7 @@ export const optionsSchema = z
     cases: names.readonly(),
     engine: z.enum(['tensorflow', 'wasm'], 'expected tensorflow or wasm'),
     folder: text,
+    python: text,
   })
   .partial();
 

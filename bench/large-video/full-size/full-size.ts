@@ -15,7 +15,7 @@ import { ownCache } from '../../../test/support/own-cache.ts';
 import { watchResourceUsage } from '../../../test/support/resource-usage.ts';
 import { startSimulatedBucket } from '../../../test/support/s3/simulated-bucket.ts';
 import { startThaw, type ThawOptions } from '../../../test/support/thaw-process.ts';
-import { writeMovingDigits } from '../../data/moving-digits.ts';
+import { writeMovingDigits, writeTwins } from '../../data/moving-digits.ts';
 import { type BenchmarkOptions, inFolder, type Print } from '../../harness/benchmark.ts';
 import { readResults, saveResult } from '../../harness/result-file.ts';
 import { runCommand, testMetric } from '../../harness/thaw-run.ts';
@@ -32,6 +32,8 @@ export interface FullSizeResult extends Omit<RunRecord, 'readings'> {
   /** The epochs that each stage has trained. */
   readonly epochs: Readonly<Record<string, number>>;
   readonly accuracy: number;
+  /** Re-encoded training clips are planted in the test set. The validation set has none. */
+  readonly twins: Readonly<Record<'planted' | 'test' | 'validation', number>>;
   readonly prediction: Awaited<ReturnType<typeof predictNew>>;
 }
 
@@ -44,7 +46,7 @@ const job = {
 
 /** The shares that Thaw gives the splits of 250,000 videos. */
 const shares = { train: 0.92, val: 0.04, test: 0.04 } as const;
-const newShare = 0.04;
+const [newShare, twinShare] = [0.04, 0.002];
 
 export async function benchFullSize({ sizes = [25_000, 250_000], folder }: BenchmarkOptions, print: Print) {
   await inFolder(async (root) => {
@@ -62,6 +64,8 @@ async function measure(cwd: string, videos: number, print: Print): Promise<FullS
   print(`generating ${videos} videos in ${data}`);
   for (const split of ['train', 'val', 'test'] as const)
     await writeMovingDigits(path.join(data, 'clips', split), split, shares[split] * videos);
+  const planted = twinShare * videos;
+  await writeTwins(path.join(data, 'clips', 'train'), path.join(data, 'clips', 'test'), planted);
   await writeMovingDigits(path.join(data, 'new'), 'new', newShare * videos);
   const keys = (await readdir(data, { recursive: true })).filter((name) => name.endsWith('.mp4'));
   const objects = new Map(keys.map((key) => [key, readFileSync(path.join(data, key))]));
@@ -92,6 +96,7 @@ async function measure(cwd: string, videos: number, print: Print): Promise<FullS
       planned,
       epochs: Object.fromEntries(report.stages.map(({ name, epochs }) => [name, epochs])),
       accuracy: testMetric(report, 'accuracy'),
+      twins: { planted, test: 0, validation: 0, ...report.nearDuplicates?.found },
       prediction: await predictNew(options),
     };
   } finally {
