@@ -72,23 +72,35 @@ export function addClipPooling(
 
 /** Computes those layers, without the attention, for one clip. */
 export function poolClip(features: Float32Array, shape: readonly number[], pooling: ClipPooling): Float32Array {
-  const [frames = 1, height = 1, width = 1, channels = 1] = shape;
-  const { steps, rows, columns } = cellsOf(shape, pooling);
-  const sums = new Float64Array(steps * rows * columns * channels);
+  const cells = cellsOf(shape, pooling);
+  const means = cellMeans(features, shape, cells);
+  if (pooling !== 'motion') return means === features ? means.slice() : means;
+  const differences = means.slice(means.length / cells.steps);
+  for (let i = 0; i < differences.length; i++) differences[i] = (differences[i] as number) - (means[i] as number);
+  return differences;
+}
+
+/** Returns `features` itself if each cell has one position. */
+function cellMeans(
+  features: Float32Array,
+  [frames = 1, height = 1, width = 1, channels = 1]: readonly number[],
+  { steps, rows, columns }: ReturnType<typeof cellsOf>,
+): Float32Array {
+  const length = steps * rows * columns * channels;
+  if (length === features.length) return features;
+  const sums = new Float64Array(length);
   const partOf = (index: number, size: number, parts: number): number =>
     Math.floor(((Math.floor(index) % size) * parts) / size);
   for (let position = 0; position < frames * height * width; position++) {
     const step = partOf(position / (height * width), frames, steps);
     const cell = (step * rows + partOf(position / width, height, rows)) * columns + partOf(position, width, columns);
-    for (let channel = 0; channel < channels; channel++) {
-      const at = cell * channels + channel;
-      sums[at] = (sums[at] as number) + (features[position * channels + channel] as number);
-    }
+    const end = (cell + 1) * channels;
+    for (let at = cell * channels, from = position * channels; at < end; at++, from++)
+      sums[at] = (sums[at] as number) + (features[from] as number);
   }
-  const means = new Float32Array(sums.map((sum) => (sum * sums.length) / features.length));
-  return pooling === 'motion'
-    ? means.slice(means.length / steps).map((later, i) => later - (means[i] as number))
-    : means;
+  const means = new Float32Array(length);
+  for (let i = 0; i < length; i++) means[i] = ((sums[i] as number) * length) / features.length;
+  return means;
 }
 
 export function storedShapeOf({ layers }: Graph): readonly number[] {

@@ -61,6 +61,13 @@ for (const [what, width, signal] of [
   });
 }
 
+it('a probe on thousands of features, which are rounded, is within 0.0001 of ridge regression', async () => {
+  const samples = samplesOf(1100, 5);
+  const found = await outOfFoldPredictions(samples, { pause: async () => undefined, penalty: 0.3 });
+  const errors = answersAt(samples, 0.3).map((expected, i) => Math.abs((found[i]?.[0] as number) - expected));
+  assert.ok(Math.max(...errors) < 1e-4, `${errors}`);
+});
+
 it('the linear probe stops tuning the ridge penalty once the error stops improving', async () => {
   const samples = samplesOf(2, 0).map((sample) => ({ ...sample, targets: Float64Array.of(1) }));
   let pauses = 0;

@@ -2,7 +2,8 @@
 // learning rate or epoch count that could favor one model, and it is invariant to feature scale. Each sample is
 // predicted by a head fitted on the other folds.
 
-import { choleskySolve, gram, type Matrix, matmulTransposed, transposed } from './matrix.ts';
+import { added, choleskySolve, gram, type Matrix, matmulTransposed, transposed } from './matrix.ts';
+import { type RowSource, roundedGram, roundedSliceColumns } from './rounded-gram.ts';
 
 export interface HeadSample {
   readonly features: Float32Array;
@@ -35,9 +36,9 @@ export async function outOfFoldPredictions(
   const predictionsAt = async (penaltyIndex: number) => {
     const l2 = penalty ?? (penalties[penaltyIndex] as number);
     const predictions = new Array<Float64Array>(samples.length);
-    for (const { system, right, heldOutRows, indices, means } of folds) {
+    for (const { system, unknowns, right, heldOutRows, indices, means } of folds) {
       await pause();
-      const found = matmulTransposed(heldOutRows, choleskySolve(system, l2, right));
+      const found = matmulTransposed(heldOutRows, choleskySolve(system, l2, right, unknowns));
       for (const [i, row] of found.entries()) {
         predictions[indices[i] as number] = row.map((value, target) => value + (means[target] as number));
       }
@@ -58,11 +59,13 @@ export async function outOfFoldPredictions(
 
 /** The linear system for one held-out fold. Its predictions are held·x + means, where system·x = right. */
 interface FoldProblem {
-  /** The Gram matrix of the training folds, without the L2 penalty. */
+  /** The Gram matrix of the training folds' features (primal) or of all samples (dual), without the L2 penalty. */
   readonly system: Matrix;
+  /** The training samples of a dual problem. */
+  readonly unknowns?: readonly number[];
   /** The right-hand sides, one row per target. */
   readonly right: Matrix;
-  /** One row per held-out sample: its features (primal), or its dot products with the training samples (dual). */
+  /** One row per held-out sample: its features (primal), or its dot products with all samples (dual). */
   readonly heldOutRows: Matrix;
   /** Indices of the fold's samples. */
   readonly indices: readonly number[];
@@ -75,69 +78,103 @@ interface FoldProblem {
  * same predictions.
  */
 async function foldProblems(samples: readonly HeadSample[], pause: () => Promise<void>): Promise<FoldProblem[]> {
-  const rows = standardized(samples.map(({ features }) => features));
-  const rowsAt = (indices: readonly number[], matrix: Matrix = rows): Matrix =>
-    indices.map((index) => matrix[index] as Float64Array);
-  const targets = samples.map((sample) => sample.targets);
-  const isWide = (rows[0]?.length ?? 0) >= rows.length;
-  const fullGram = await gram(isWide ? rows : transposed(rows), pause);
-  const problems: FoldProblem[] = [];
-  for (const fold of new Set(samples.map((sample) => sample.fold))) {
-    await pause();
+  const features = standardized(samples.map((sample) => sample.features));
+  const targets = transposed(samples.map((sample) => sample.targets));
+  const folds = [...new Set(samples.map((sample) => sample.fold))].map((fold): Fold => {
     const indices = [...samples.keys()].filter((index) => samples[index]?.fold === fold);
     const trainIndices = [...samples.keys()].filter((index) => samples[index]?.fold !== fold);
-    const trainTargets = transposed(rowsAt(trainIndices, targets));
-    const means = trainTargets.map(meanOf);
-    const centered = trainTargets.map((row, target) => row.map((value) => value - (means[target] as number)));
-    if (isWide) {
-      const trainColumns = (row: Float64Array) => new Float64Array(trainIndices.map((index) => row[index] as number));
-      const [system, heldOutRows] = [
-        rowsAt(trainIndices, fullGram).map(trainColumns),
-        rowsAt(indices, fullGram).map(trainColumns),
-      ];
-      problems.push({ system, right: centered, heldOutRows, indices, means });
-    } else {
-      const heldOutGram = await gram(transposed(rowsAt(indices)), pause);
-      const system = heldOutGram.map((row, i) =>
-        row.map((value, j) => ((fullGram[i] as Float64Array)[j] as number) - value),
-      );
-      problems.push({
-        system,
-        right: matmulTransposed(centered, transposed(rowsAt(trainIndices))),
-        heldOutRows: rowsAt(indices),
-        indices,
-        means,
-      });
-    }
-  }
-  return problems;
+    const means = targets.map((row) => meanOf(Float64Array.from(trainIndices, (index) => row[index] as number)));
+    const centered = targets.map((row, target) =>
+      row.map((value, index) => (samples[index]?.fold === fold ? 0 : value - (means[target] as number))),
+    );
+    return { indices, trainIndices, means, centered };
+  });
+  return (features.columns + 1 >= features.rows ? dualProblems : primalProblems)(features, folds, pause);
 }
 
-/**
- * Scales each feature to zero mean and equal variance, without using labels. Drops constant features and appends a bias
- * column.
- */
-function standardized(rows: readonly Float32Array[]): Matrix {
-  const width = rows[0]?.length ?? 0;
-  const sums = new Float64Array(width);
-  for (const row of rows) for (let i = 0; i < width; i++) sums[i] = (sums[i] as number) + (row[i] as number);
+interface Fold extends Pick<FoldProblem, 'indices' | 'means'> {
+  readonly trainIndices: readonly number[];
+  /** The targets minus their means, [targets, samples]. Those of the held-out samples are zero. */
+  readonly centered: Matrix;
+}
+
+async function dualProblems(features: RowSource, folds: readonly Fold[], pause: () => Promise<void>) {
+  const system = await samplesGram(features, pause);
+  return folds.map(
+    ({ indices, trainIndices, means, centered }): FoldProblem => ({
+      system,
+      unknowns: trainIndices,
+      right: centered,
+      heldOutRows: rowsAt(system, indices),
+      indices,
+      means,
+    }),
+  );
+}
+
+/** Most of the time of a wide probe is its Gram matrix. The rounding errors of many features average out. */
+async function samplesGram(features: RowSource, pause: () => Promise<void>): Promise<Matrix> {
+  if (features.columns < roundedSliceColumns) return gram(withBias(features), pause);
+  const unbiased = await roundedGram(features, pause);
+  for (const row of unbiased) for (let j = 0; j < row.length; j++) row[j] = (row[j] as number) + 1;
+  return unbiased;
+}
+
+async function primalProblems(features: RowSource, folds: readonly Fold[], pause: () => Promise<void>) {
+  const rows = withBias(features);
+  const grams: Matrix[] = [];
+  for (const { indices } of folds) {
+    await pause();
+    grams.push(await gram(transposed(rowsAt(rows, indices)), pause));
+  }
+  const [fullGram, columns] = [grams.reduce((sum, one) => added(sum, one, 1)), transposed(rows)];
+  return folds.map(
+    ({ indices, means, centered }, fold): FoldProblem => ({
+      system: added(fullGram, grams[fold] as Matrix, -1),
+      right: matmulTransposed(centered, columns),
+      heldOutRows: rowsAt(rows, indices),
+      indices,
+      means,
+    }),
+  );
+}
+
+function rowsAt(matrix: Matrix, indices: readonly number[]): Matrix {
+  return indices.map((index) => matrix[index] as Float64Array);
+}
+
+/** Scales each feature to zero mean and equal variance, without using labels. A constant feature becomes zero. */
+function standardized(rows: readonly Float32Array[]): RowSource {
+  const columns = rows[0]?.length ?? 0;
+  const sums = new Float64Array(columns);
+  for (const row of rows) for (let i = 0; i < columns; i++) sums[i] = (sums[i] as number) + (row[i] as number);
   const means = sums.map((sum) => sum / rows.length);
-  const squares = new Float64Array(width);
+  const squares = new Float64Array(columns);
   for (const row of rows) {
-    for (let i = 0; i < width; i++) {
+    for (let i = 0; i < columns; i++) {
       const centered = (row[i] as number) - (means[i] as number);
       squares[i] = (squares[i] as number) + centered * centered;
     }
   }
-  const varying = [...squares.keys()].filter((i) => squares[i] !== 0);
-  const factors = squares.map((sum) => 1 / Math.sqrt((sum / rows.length) * varying.length));
-  return rows.map((row) => {
-    const scaled = new Float64Array(varying.length + 1).fill(1);
-    for (let at = 0; at < varying.length; at++) {
-      const i = varying[at] as number;
-      scaled[at] = ((row[i] as number) - (means[i] as number)) * (factors[i] as number);
-    }
-    return scaled;
+  const varying = squares.filter((sum) => sum !== 0).length;
+  const factors = squares.map((sum) => (sum === 0 ? 0 : 1 / Math.sqrt((sum / rows.length) * varying)));
+  return {
+    rows: rows.length,
+    columns,
+    read(index, start, target) {
+      const row = rows[index] as Float32Array;
+      for (let at = 0, i = start; at < target.length; at++, i++)
+        target[at] = ((row[i] as number) - (means[i] as number)) * (factors[i] as number);
+    },
+  };
+}
+
+/** Returns the rows with a last column of ones. */
+function withBias({ rows, columns, read }: RowSource): Matrix {
+  return Array.from({ length: rows }, (_, index) => {
+    const row = new Float64Array(columns + 1).fill(1);
+    read(index, 0, row.subarray(0, columns));
+    return row;
   });
 }
 

@@ -1,124 +1,173 @@
-// Float64 linear algebra for ridge regression. A matrix is an array of rows.
+// Float64 linear algebra for ridge regression. A matrix is an array of rows. The results are bitwise identical on every
+// CPU, and need no engine.
+
+import { blockRows, type MatmulMemory, matmulMemory, roundUp, tileRows } from './matmul-kernel.ts';
 
 export type Matrix = readonly Float64Array[];
 
 /** Computes a·bᵀ. */
 export function matmulTransposed(a: Matrix, b: Matrix): Float64Array[] {
-  return a.map((row) => Float64Array.from(b, (other) => dot(row, other, row.length)));
+  const { starts, addSlice, rows } = slicedProduct(a, b);
+  for (const start of starts) addSlice(start);
+  return rows();
 }
 
-/** The Gram matrix is summed over slices of this many columns, so that all rows of a slice stay in the CPU's cache. */
-const sliceColumns = 128;
-/** The side of the tiles whose products share their loads. */
-const tile = 3;
-
-/** Computes the Gram matrix a·aᵀ, using symmetry to halve the work. That can take many seconds, so it awaits `pause`. */
+/** Computes the Gram matrix a·aᵀ. That can take seconds, so it awaits `pause`. */
 export async function gram(a: Matrix, pause?: () => Promise<void>): Promise<Float64Array[]> {
-  const size = tile * Math.ceil(a.length / tile);
-  const sums = new Float64Array(size * size);
-  const slice = new Float64Array(size * sliceColumns);
-  for (let start = 0; start < (a[0]?.length ?? 0); start += sliceColumns) {
+  const { starts, addSlice, rows } = slicedProduct(a, a);
+  for (const start of starts) {
     if (start > 0) await pause?.();
-    slice.fill(0);
-    for (const [i, row] of a.entries()) slice.set(row.subarray(start, start + sliceColumns), i * sliceColumns);
-    for (let i = 0; i < size; i += tile) addTiles(sums.subarray(i * size, (i + tile) * size), slice, i);
+    addSlice(start);
   }
-  for (let i = 0; i < size; i++) for (let j = 0; j < i; j++) sums[j * size + i] = sums[i * size + j] as number;
-  return a.map((_, i) => sums.subarray(i * size, i * size + a.length));
+  return rows();
 }
 
-/** Adds the products of three rows, from `first` on, with all rows up to them. `sums` has those three rows of the result. */
-function addTiles(sums: Float64Array, slice: Float64Array, first: number): void {
-  const size = sums.length / tile;
-  for (let other = 0; other <= first; other += tile) {
-    // biome-ignore format: a matrix
-    let aa = 0, ab = 0, ac = 0,
-        ba = 0, bb = 0, bc = 0,
-        ca = 0, cb = 0, cc = 0;
-    const end = (first + 1) * sliceColumns;
-    for (let i = first * sliceColumns, j = other * sliceColumns; i < end; i++, j++) {
-      const a = slice[i] as number;
-      const b = slice[i + sliceColumns] as number;
-      const c = slice[i + 2 * sliceColumns] as number;
-      let value = slice[j] as number;
-      aa += a * value;
-      ba += b * value;
-      ca += c * value;
-      value = slice[j + sliceColumns] as number;
-      ab += a * value;
-      bb += b * value;
-      cb += c * value;
-      value = slice[j + 2 * sliceColumns] as number;
-      ac += a * value;
-      bc += b * value;
-      cc += c * value;
-    }
-    addThree(sums, other, [aa, ab, ac]);
-    addThree(sums, size + other, [ba, bb, bc]);
-    addThree(sums, 2 * size + other, [ca, cb, cc]);
-  }
+/** A product is summed over slices of this many columns. */
+const sliceColumns = 256;
+/** Rows whose distance is a power of two would compete for the same cache lines. */
+const sliceStride = sliceColumns + 8;
+
+/** If `a` is `b`, symmetry halves the work. */
+function slicedProduct(a: Matrix, b: Matrix) {
+  const isSymmetric = a === b;
+  const [height, width, columns] = [roundUp(a.length, tileRows), roundUp(b.length, tileRows), a[0]?.length ?? 0];
+  const aStart = roundUp(height * width, 8);
+  const bStart = isSymmetric ? aStart : aStart + height * sliceStride;
+  const { values, addProduct } = matmulMemory(bStart + width * sliceStride);
+  return {
+    starts: Array.from({ length: Math.ceil(columns / sliceColumns) }, (_, slice) => slice * sliceColumns),
+    addSlice(start: number): void {
+      const length = Math.min(sliceColumns, columns - start);
+      const load = (matrix: Matrix, at: number): void => {
+        for (const [i, row] of matrix.entries()) values.set(row.subarray(start, start + length), at + i * sliceStride);
+      };
+      if (length < sliceColumns) values.fill(0, aStart);
+      load(a, aStart);
+      if (!isSymmetric) load(b, bStart);
+      for (let column = 0; column < width; column += blockRows) {
+        const row = isSymmetric ? column : 0;
+        addProduct(
+          {
+            out: { start: row * width + column, stride: width },
+            a: { start: aStart + row * sliceStride, count: height - row },
+            b: { start: bStart + column * sliceStride, count: Math.min(blockRows, width - column) },
+            stride: sliceStride,
+            length: roundUp(length, 2),
+          },
+          1,
+        );
+      }
+    },
+    rows: (): Float64Array[] =>
+      isSymmetric
+        ? symmetricRows(values, width, a.length)
+        : a.map((_, i) => values.subarray(i * width, i * width + b.length)),
+  };
 }
 
-function addThree(sums: Float64Array, at: number, [a, b, c]: readonly [number, number, number]): void {
-  sums[at] = (sums[at] as number) + a;
-  sums[at + 1] = (sums[at + 1] as number) + b;
-  sums[at + 2] = (sums[at + 2] as number) + c;
+/** Mirrors the lower triangle of `size` rows, which are `stride` values apart, and returns views of them. */
+export function symmetricRows(values: Float64Array, stride: number, size: number): Float64Array[] {
+  for (let i = 0; i < size; i++) for (let j = 0; j < i; j++) values[j * stride + i] = values[i * stride + j] as number;
+  return Array.from({ length: size }, (_, i) => values.subarray(i * stride, i * stride + size));
 }
 
 export function transposed(a: Matrix): Float64Array[] {
-  return Array.from(a[0] ?? [], (_, column) => {
-    const values = new Float64Array(a.length);
-    for (let i = 0; i < a.length; i++) values[i] = (a[i] as Float64Array)[column] as number;
-    return values;
+  const [height, width] = [a.length, a[0]?.length ?? 0];
+  const values = new Float64Array(height * width);
+  // The cache lines that a slice of columns is written to stay in the cache from row to row.
+  for (let start = 0; start < width; start += transposedColumns) {
+    const end = Math.min(width, start + transposedColumns);
+    for (const [i, row] of a.entries()) for (let j = start; j < end; j++) values[j * height + i] = row[j] as number;
+  }
+  return Array.from({ length: width }, (_, j) => values.subarray(j * height, (j + 1) * height));
+}
+
+const transposedColumns = 64;
+
+/** Computes a + sign·b. */
+export function added(a: Matrix, b: Matrix, sign: 1 | -1): Float64Array[] {
+  return a.map((row, i) => {
+    const [sum, other] = [row.slice(), b[i] as Float64Array];
+    for (let j = 0; j < sum.length; j++) sum[j] = (sum[j] as number) + sign * (other[j] as number);
+    return sum;
   });
 }
 
+/** The Cholesky decomposition handles this many columns at a time. Only the work within them runs in JavaScript. */
+const panelColumns = 4 * tileRows;
+
 /**
  * Solves (system + penalty·I)·x = b for each row b of `right` by Cholesky decomposition. `system` must be symmetric
- * positive semidefinite, and `penalty` positive.
+ * positive semidefinite, and `penalty` positive. Only the equations of `unknowns` count, and the rest of x is zero.
  */
-export function choleskySolve(system: Matrix, penalty: number, right: Matrix): Float64Array[] {
-  const lower: Float64Array[] = [];
-  for (const [i, given] of system.entries()) {
-    const row = given.slice(0, i + 1);
-    substitute(lower, row);
-    row[i] = Math.sqrt((row[i] as number) + penalty - dot(row, row, i));
-    lower.push(row);
-  }
-  return right.map((given) => {
-    const x = given.slice();
-    substitute(lower, x);
-    for (let i = lower.length - 1; i >= 0; i--) {
-      const row = lower[i] as Float64Array;
-      const value = (x[i] as number) / (row[i] as number);
-      x[i] = value;
-      for (let j = 0; j < i; j++) x[j] = (x[j] as number) - value * (row[j] as number);
-    }
+export function choleskySolve(
+  system: Matrix,
+  penalty: number,
+  right: Matrix,
+  unknowns: readonly number[] = [...system.keys()],
+): Float64Array[] {
+  // The right-hand sides are rows below the system, so the decomposition L·Lᵀ also solves L·y = b.
+  const size = roundUp(unknowns.length, panelColumns);
+  const height = size + roundUp(right.length, tileRows);
+  const memory = matmulMemory(height * size);
+  const { values } = memory;
+  const load = (i: number, row: Float64Array, length: number): void => {
+    for (let j = 0; j < length; j++) values[i * size + j] = row[unknowns[j] as number] as number;
+  };
+  for (const [i, unknown] of unknowns.entries()) load(i, system[unknown] as Float64Array, i + 1);
+  for (let i = 0; i < size; i++) values[i * size + i] = (values[i * size + i] as number) + penalty;
+  for (const [i, row] of right.entries()) load(size + i, row, unknowns.length);
+  const solutions = right.map((_, i) => values.subarray((size + i) * size, (size + i + 1) * size));
+  eliminate(memory, { size, firstRow: 0, height });
+  // With the unknowns in reverse order, Lᵀ is lower triangular too.
+  reflect(values, size);
+  for (const row of solutions) row.reverse();
+  eliminate(memory, { size, firstRow: size, height });
+  return solutions.map((reversed) => {
+    const x = new Float64Array(system.length);
+    for (const [i, unknown] of unknowns.entries()) x[unknown] = reversed[size - 1 - i] as number;
     return x;
   });
 }
 
-/** Solves lower·x = b in place by forward substitution, for the first `lower.length` elements of b. */
-function substitute(lower: Matrix, b: Float64Array): void {
-  for (let i = 0; i < lower.length; i++) {
-    const row = lower[i] as Float64Array;
-    b[i] = ((b[i] as number) - dot(row, b, i)) / (row[i] as number);
+/**
+ * Runs a left-looking Cholesky decomposition on the rows from `firstRow` on, whose length is `size`. For a row below the
+ * square, that is forward substitution.
+ */
+function eliminate(
+  { values, addProduct }: MatmulMemory,
+  { size, firstRow, height }: Readonly<Record<'size' | 'firstRow' | 'height', number>>,
+): void {
+  for (let panel = 0; panel < size; panel += panelColumns) {
+    const first = Math.max(firstRow, panel);
+    addProduct(
+      {
+        out: { start: first * size + panel, stride: size },
+        a: { start: first * size, count: height - first },
+        b: { start: panel * size, count: panelColumns },
+        stride: size,
+        length: panel,
+      },
+      -1,
+    );
+    for (let i = first; i < height; i++) {
+      for (let j = panel; j < panel + panelColumns && j <= i; j++) {
+        let rest = values[i * size + j] as number;
+        for (let k = panel; k < j; k++) rest -= (values[i * size + k] as number) * (values[j * size + k] as number);
+        values[i * size + j] = i === j ? Math.sqrt(rest) : rest / (values[j * size + j] as number);
+      }
+    }
   }
 }
 
-/** Dot product of the first `length` elements. Four accumulators let the additions run in parallel. */
-function dot(a: Float64Array, b: Float64Array, length: number): number {
-  let first = 0;
-  let second = 0;
-  let third = 0;
-  let fourth = 0;
-  let i = 0;
-  for (; i + 3 < length; i += 4) {
-    first += (a[i] as number) * (b[i] as number);
-    second += (a[i + 1] as number) * (b[i + 1] as number);
-    third += (a[i + 2] as number) * (b[i + 2] as number);
-    fourth += (a[i + 3] as number) * (b[i + 3] as number);
+/** Reflects the lower triangle of a square matrix across its antidiagonal. */
+function reflect(values: Float64Array, size: number): void {
+  for (let i = 0; i < size; i++) {
+    for (let j = 0; j <= i && i + j < size - 1; j++) {
+      const mirrored = (size - 1 - j) * size + size - 1 - i;
+      const value = values[i * size + j] as number;
+      values[i * size + j] = values[mirrored] as number;
+      values[mirrored] = value;
+    }
   }
-  for (; i < length; i++) first += (a[i] as number) * (b[i] as number);
-  return first + second + third + fourth;
 }

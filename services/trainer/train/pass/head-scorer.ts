@@ -79,10 +79,11 @@ async function readExamples(
     link.board.tick(0);
     for (const [i, ref] of batch.entries()) {
       const { features, present } = source.rows([ref], 1);
-      if (!present[0] || !features.every(Number.isFinite)) continue;
+      const pooled = poolings.map((pooling) => poolClip(features, shape, pooling));
+      // Every pooling covers all features, and the first one is the narrowest.
+      if (!present[0] || !pooled[0]?.every(Number.isFinite)) continue;
       const sample = { fold: ref.fold, labels: labels[start + i] as number[] };
-      for (const [index, pooling] of poolings.entries())
-        examples[index]?.push({ ...sample, features: poolClip(features, shape, pooling) });
+      for (const [index, vector] of pooled.entries()) examples[index]?.push({ ...sample, features: vector });
     }
   }
   return examples;
