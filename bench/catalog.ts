@@ -210,6 +210,11 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
         return (await import('./video/tiny-copies.ts')).benchTinyCopies;
       },
     },
+    'head-search': {
+      summary: "The head search's probes vs. NumPy",
+      options: { passes: '3' },
+      load: async () => (await import('./video/head-search.ts')).benchHeadSearch,
+    },
     'copy-accuracy': {
       summary: 'Linear probes on compact copies vs. originals',
       note: 'Takes 5 s of CPU time per clip.',

@@ -6,6 +6,7 @@ import type { PhaseResult } from '../../../bench/large-video/phases.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
 import type { CopiesResult } from '../../../bench/video/copies.ts';
 import type { CopyAccuracyResult } from '../../../bench/video/copy-accuracy.ts';
+import type { HeadSearchResult } from '../../../bench/video/head-search.ts';
 import type { TinyCopiesResult } from '../../../bench/video/tiny-copies.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
 import { rowsByGroup, twoDecimals } from './cells.ts';
@@ -54,6 +55,16 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
       work,
       ...[aloneSeconds, sharedSeconds].map((time) => `${(1000 * time).toFixed(1)} ms`),
       twoDecimals(sharedSeconds / aloneSeconds),
+    ],
+  ),
+  'head-search': each<HeadSearchResult>(
+    ['pooling', 'features', 'Thaw', 'NumPy', 'ratio', 'accuracy', "NumPy's accuracy"],
+    ({ pooling, features, thaw, numpy }) => [
+      `\`${pooling}\``,
+      features.toLocaleString('en-US'),
+      ...[thaw, numpy].map(({ seconds }) => `${seconds.toFixed(1)} s`),
+      twoDecimals(thaw.seconds / numpy.seconds),
+      ...[thaw, numpy].map(({ accuracy }) => `${(100 * accuracy).toFixed(2)}%`),
     ],
   ),
   'copy-accuracy': each<CopyAccuracyResult>(
