@@ -154,11 +154,11 @@ export function stageBytes(
   };
 }
 
-/** Scoring a depth holds its pooled features in float32 and float64, and about five Gram matrices. */
+/** Scoring a depth holds its pooled features in float32, and about eight Gram matrices until they are garbage-collected. */
 function headSearchBytes({ plan, graph }: PreparedJob): number {
   const { samples = 0, poolings = [] } = plan.headSearch ?? {};
   const features = poolings.reduce((sum, pooling) => sum + pooledWidth(storedShapeOf(graph), pooling), 0);
-  return samples * (12 * features + 5 * 8 * samples);
+  return samples * (4 * features + 8 * 8 * samples);
 }
 
 /** The bytes of a sample in the memory cache. A GPU reads pixels as bytes in a stage without frozen layers. */

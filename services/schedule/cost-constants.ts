@@ -74,7 +74,7 @@ export const jobCosts = {
   startSecondsPerTrainer: 1,
   preprocessorStartSeconds: 3,
   /** Scoring one depth of a head search on a trainer's CPU, per squared number of its samples. */
-  searchSecondsPerPair: 1.7e-6,
+  searchSecondsPerPair: 1.5e-6,
   /** Sending the model's float32 weights to one trainer. */
   startSecondsPerWeightByte: 4e-9,
   /** Listing the dataset and building its manifest. A bucket returns 1,000 names per request. */
