@@ -55,7 +55,7 @@ function takesSegments({ graph, isInflated, transformersConfig, preprocessing = 
 
 /** A split has either videos or folders of frames. */
 export function hasFrameFolders({ manifest }: IndexedDataset): boolean {
-  return Object.values(manifest.sets).some(({ paths }) => isFrameFolder(paths.at(0)));
+  return Object.values(manifest.sets).some(({ paths }) => [...paths].some(isFrameFolder));
 }
 
 /** Throws DataInvalid if the job would have to assume the frame rate of its samples. */

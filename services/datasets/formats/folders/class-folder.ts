@@ -18,7 +18,7 @@ import { splitFilesText } from '../shared/split-names.ts';
 import { isUnlabeledName, mayBeUnlabeledName, unlabeledRemedy } from '../shared/unlabeled-names.ts';
 import { animatedClips } from './animations.ts';
 import { fileKinds, noClassesError } from './file-kinds.ts';
-import { sequenceWarnings, withFrameGroups } from './frame-groups.ts';
+import { withFrameGroups } from './frame-groups.ts';
 import { numberedFolderWarnings } from './numbered-folders.ts';
 import { findSplitFolders, rejectSplitFolders, siblingSplits, splitNameWarnings } from './split-folders.ts';
 
@@ -33,13 +33,13 @@ export const folderWriter: LabelWriter = {
 export const classFolder: SampleFormat = {
   title: 'one folder per class',
   writers: [folderWriter],
-  async find(options, { of, ledger, group, modelClasses }) {
+  async find(options, { of, ledger, modelClasses }) {
     if (options.isFile) return null;
     const { location: root, field } = options;
     const read = async (): Promise<SampleListing> => {
       const listing = await options.listing();
       const animations = new Set((await animatedClips(root, listing.files, of)).map((file) => path.join(root, file)));
-      return readClassFolders(listing, { root, field, of, ledger, group, animations, modelClasses });
+      return readClassFolders(listing, { root, field, of, ledger, animations, modelClasses });
     };
     return { read, files: async () => (await read()).samples.files };
   },
@@ -55,8 +55,6 @@ interface FolderOptions {
   readonly ledger: InputLedger;
   /** Absolute paths of the animated images that are samples too. */
   readonly animations?: ReadonlySet<string>;
-  /** The job's `data.split.group`. */
-  readonly group?: string | undefined;
   /** The classes of an existing model. */
   readonly modelClasses?: readonly string[] | undefined;
 }
@@ -65,14 +63,7 @@ interface FolderOptions {
 export function readClassFolders(listing: FolderListing, options: FolderOptions): SampleListing {
   const found = readClasses(listing, options);
   const samples = withFrameGroups(found.samples, options.root);
-  return {
-    samples,
-    warnings: [
-      ...found.warnings,
-      ...numberedFolderWarnings(samples),
-      ...(options.group ? [] : sequenceWarnings(samples)),
-    ],
-  };
+  return { samples, warnings: [...found.warnings, ...numberedFolderWarnings(samples)] };
 }
 
 function readClasses(listing: FolderListing, options: FolderOptions): SampleListing {

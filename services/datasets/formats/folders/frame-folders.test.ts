@@ -75,14 +75,19 @@ for (const name of [inFolders, inNames]) {
   });
 }
 
-test('numbered images that look like video frames cause a warning in image classification', async (context) => {
-  const warningsOf = async (name: Naming, data = {}) =>
-    (await indexFiles(context, 'imageClassification', dataset(name), data)).warnings;
+test('image classification keeps each of many numbered sequences in one split', async (context) => {
+  const dividedSequences = async (name: Naming, data = {}) => {
+    const { sets } = (await indexFiles(context, 'imageClassification', dataset(name), data)).manifest;
+    const sequenceOf = (id: string) => id.replace(/^(train|test)\/|\d+\.jpg$/g, '');
+    const all = splitNames.flatMap((set) => [...new Set(Array.from(sets[set].ids, sequenceOf))]);
+    return all.length - new Set(all).size;
+  };
   const flat: Naming = (kind, video, frame) => `${kind}/video${video}_000${frame}.jpg`;
   const nested: Naming = (kind, video, frame) => `${kind}/${'abcdefghij'[video]}/${30 + 5 * frame}.jpg`;
-  for (const name of [flat, nested]) assert.match((await warningsOf(name)).join(), /\b20 numbered sequences/);
-  assert.deepEqual(await warningsOf(flat, { split: { group: 'path' } }), []);
-  assert.deepEqual(await warningsOf((kind, video, frame) => `${kind}/IMG_${video}${frame}.jpg`), []);
+  const leaky: Naming = (kind, video, frame) => `${frame === 1 ? 'test' : 'train'}/${flat(kind, video, frame)}`;
+  for (const name of [flat, nested, leaky]) assert.equal(await dividedSequences(name), 0, name('wave', 1, 1));
+  assert.ok((await dividedSequences(flat, { split: { group: 'path' } })) > 0);
+  assert.ok((await dividedSequences((kind, video, frame) => `${kind}/IMG_${video}${frame}.jpg`)) > 0);
 });
 
 for (const [task, name] of [

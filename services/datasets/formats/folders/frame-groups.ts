@@ -3,31 +3,38 @@
 
 import path from 'node:path';
 import { type FrameName, framesAmong, parseFrameName } from '@thaw/common/data/frames/frame-names.ts';
-import { SampleList } from '../../sample-list.ts';
-import { noGrouping } from '../../splits/likely-groups.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
+import { type ListedSample, SampleList } from '../../sample-list.ts';
 import { parentOf } from '../shared/path-parts.ts';
 import { foldersIn } from './frame-folders.ts';
 
 /** Minimum number of frames of a video. */
 const framesMin = 4;
-/** Minimum number of sequences per class for a warning. Fewer are usually cameras or batches of photos. */
+/** Minimum number of sequences per class. Fewer are usually cameras or batches of photos. */
 const sequencesMin = 5;
 /** Minimum fraction of a dataset's images that must be frames. */
 const frameFractionMin = 0.9;
 
 /** Returns the samples with their videos as likely groups, if they are frames. `root` is the dataset's folder. */
 export function withFrameGroups(samples: SampleList, root: string): SampleList {
-  const videoOf = hasVideoFolders(samples) ? parentOf : haveFrameNames(samples) ? videoInName : null;
+  const videoOf = videoRule(samples);
   if (!videoOf) return samples;
   const grouped = new SampleList(root);
-  for (const sample of samples) {
-    const { id, set } = sample;
-    // A video's frames can be in several split folders, whereas each split may number its video folders from 1.
-    const name = set && videoOf === videoInName ? id.slice(id.indexOf('/') + 1) : id;
-    grouped.push({ ...sample, likelyGroup: videoOf(name) ?? id });
-  }
-  grouped.likelyGroupSource = `of frames from the same video (based on names such as "${samples.ids.at(0)}")`;
+  for (const sample of samples) grouped.push({ ...sample, likelyGroup: videoOf(sample) ?? sample.id });
+  const what = videoOf === sequenceOf ? 'images from the same numbered sequence' : 'frames from the same video';
+  grouped.likelyGroupSource = `of ${what} (based on names such as "${samples.ids.at(0)}")`;
   return grouped;
+}
+
+/** A video's frames can be in several split folders, whereas each split may number its video folders from 1. */
+function videoRule(samples: SampleList): ((sample: ListedSample) => string | undefined) | null {
+  if (hasVideoFolders(samples)) return ({ id }) => parentOf(id);
+  if (haveFrameNames(samples)) return (sample) => videoInName(withoutSplit(sample));
+  return areSequences(samples) ? sequenceOf : null;
+}
+
+function withoutSplit({ id, set }: ListedSample): string {
+  return set ? id.slice(id.indexOf('/') + 1) : id;
 }
 
 /** Whether the samples of class folders are frames in one subfolder per video. */
@@ -65,30 +72,22 @@ function isWholeVideo(frames: readonly FrameName[], video: string): boolean {
   return first.number <= step && frames.at(-1)?.number === first.number + step * (frames.length - 1);
 }
 
-/**
- * Warns if the images are not grouped, although each class consists of several numbered sequences. Such names do not
- * prove that they are frames.
- */
-export function sequenceWarnings(samples: SampleList): string[] {
-  if (samples.likelyGroupSource !== undefined || samples.at(0)?.set !== undefined) return [];
-  const count = { sequences: 0, frames: 0 };
-  for (const { names } of foldersIn(samples.ids)) {
-    const lengths = new Map<string | undefined, number>();
-    for (const pattern of names.map((name) => parseFrameName(name)?.pattern))
-      lengths.set(pattern, (lengths.get(pattern) ?? 0) + 1);
-    for (const [pattern, length] of lengths) {
-      if (pattern === undefined || length < framesMin) continue;
-      count.sequences += 1;
-      count.frames += length;
-    }
+/** Whether each class consists of several numbered sequences. They may be videos, and grouping photos costs little. */
+function areSequences(samples: SampleList): boolean {
+  const lengths = new Map<string | undefined, number>();
+  for (const sample of samples) {
+    const sequence = sequenceOf(sample);
+    lengths.set(sequence, (lengths.get(sequence) ?? 0) + 1);
   }
-  if (count.frames < frameFractionMin * samples.length || count.sequences < sequencesMin * samples.labels.length)
-    return [];
-  return [
-    `the images are ${count.sequences} numbered sequences, such as that of ${samples.ids.at(0)}; if they are frames of ` +
-      'videos, splitting them inflates the metrics: use one subfolder per video with task: videoClassification, or a ' +
-      `table with a group column; otherwise set data.split.group: ${noGrouping}`,
-  ];
+  lengths.delete(undefined);
+  const long = [...lengths.values()].filter((length) => length >= framesMin);
+  return sumOf(long) >= frameFractionMin * samples.length && long.length >= sequencesMin * samples.labels.length;
+}
+
+/** A sequence whose names are only numbers is named by its folder, which is another one in each split. */
+function sequenceOf(sample: ListedSample): string | undefined {
+  const pattern = parseFrameName(sample.id.slice(sample.id.lastIndexOf('/') + 1))?.pattern;
+  return pattern && `${parentOf(pattern.startsWith('*') ? sample.id : withoutSplit(sample))}/${pattern}`;
 }
 
 function haveFrameNames({ ids }: SampleList): boolean {
