@@ -130,7 +130,8 @@ export async function indexFound(
   if (hasClasses) requireClasses(labelClasses, listed, location);
   const divide = (duplicates?: Duplicates, wasSeen?: readonly boolean[]) => {
     const assigned = assignSplits(listed, { ...spec, duplicates, wasSeen });
-    const { sets } = assigned;
+    const { sets, groupConflict } = assigned;
+    if (groupConflict) throw new ThawError('DataInvalid', `${field}: ${location}: ${groupConflict}`);
     requireSamples(listed, { ...assigned, split });
     const tags = labelRules(labels).stored === 'classSet' ? collectTags(listed, sets, location) : null;
     const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
@@ -239,9 +240,9 @@ async function findBucketSamples(spec: DataSpec, options: ListOptions): Promise<
 }
 
 async function findWebSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
-  const { samples, looked, ...found } = await listWeb(spec, options);
+  const { samples, ...found } = await listWeb(spec, options);
   samples.mergeEquivalentNames();
-  return { ...found, listed: samples, filesOf: async () => looked };
+  return { ...found, listed: samples };
 }
 
 /** Returns the samples that are copies of each other, by their contents or names; undefined if none are known. */

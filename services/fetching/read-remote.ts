@@ -39,8 +39,17 @@ export interface ReadBytes {
  * Reads a file, or a part of it. `what` begins the error messages, such as the job's field. Throws SourceNotFound or
  * BucketUnavailable.
  */
-export async function readRemote(file: RemoteFile, what: string, options: ReadOptions): Promise<ReadBytes> {
-  const { fetching, isOptional } = options;
+export function readRemote(file: RemoteFile, what: string, options: ReadOptions): Promise<ReadBytes> {
+  return withRemoteRetries(file, what, () => readOnce(file, what, options), options);
+}
+
+/** Repeats `attempt` as the file's server requires. Throws as readRemote() does. */
+export async function withRemoteRetries<T>(
+  file: RemoteFile,
+  what: string,
+  attempt: () => Promise<T>,
+  { fetching, isOptional }: Pick<ReadOptions, 'fetching' | 'isOptional'> = {},
+): Promise<T> {
   const policy = {
     ...file.server.retryPolicy,
     ...(isOptional && { deadline: undefined }),
@@ -48,7 +57,7 @@ export async function readRemote(file: RemoteFile, what: string, options: ReadOp
     fetching,
   };
   try {
-    return await retry(() => readOnce(file, what, options), requestRetries(policy));
+    return await retry(attempt, requestRetries(policy));
   } catch (thrown) {
     throw thrown instanceof RetriesExhausted ? notRead(file, what, thrown.message) : thrown;
   }

@@ -216,8 +216,7 @@ async function remoteSamples(
   if (!location) return null;
   const root = openRoot(location.root, options);
   const samples = { manifest, root: location.root, remote: filesOf(root, location.hasEtags) };
-  // A web server has no listing.
-  if (!('bucket' in root)) return hasMoved ? null : samples;
+  if (!('bucket' in root)) return hasMoved ? null : (changedOnServer(manifest, current) ?? samples);
   const unavailable = await changedObjects(root, manifest, current?.manifest);
   const [, overLimit] =
     [...groupBy(unavailable, ({ split }) => split)].find(
@@ -225,6 +224,21 @@ async function remoteSamples(
         length > badSamplesAllowed(badSampleLimitOf(data), columnsOf(manifest, split).ids.length),
     ) ?? [];
   return overLimit?.[0] ?? { ...samples, unavailable };
+}
+
+/** A web server has no listing, so only the files that the dataset still names are compared. */
+function changedOnServer(manifest: DataManifest, current: PreparedJob | null): ChangedSample | null {
+  const [stored, found] = [stampsByFile(manifest), current && stampsByFile(current.manifest)];
+  // A stamp that all files share says nothing about any of them.
+  if (!found || (stored.size > 1 && new Set(stored.values()).size === 1)) return null;
+  const [file] = [...stored].find(([one, stamp]) => (found.get(one) ?? stamp) !== stamp) ?? [];
+  return file === undefined ? null : { file, change: 'has been modified' };
+}
+
+function stampsByFile({ sets }: DataManifest): Map<string, string | undefined> {
+  return new Map(
+    splitNames.flatMap((set) => Array.from(sets[set].paths, (file, row) => [file, sets[set].stamps?.at(row)])),
+  );
 }
 
 function openRoot(root: string, { s3 = {} }: ResumeOptions) {

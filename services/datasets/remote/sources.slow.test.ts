@@ -149,10 +149,10 @@ describe('a dataset in a bucket', () => {
 
 describe('a CSV dataset on a web server', () => {
   /** A server of these files by path; it ends with the tests. */
-  async function serving(served: Readonly<Record<string, string>>): Promise<string> {
+  async function serving(served: Readonly<Record<string, string>>, headersOf = (_file = '') => ({})): Promise<string> {
     const web = createServer(({ url = '' }, response) => {
       const found = served[decodeURIComponent(new URL(url, 'http://x').pathname)];
-      response.writeHead(found === undefined ? 404 : 200).end(found);
+      response.writeHead(found === undefined ? 404 : 200, headersOf(found)).end(found);
     }).listen(0, '127.0.0.1');
     await once(web, 'listening');
     endings.unshift(() => web.close());
@@ -165,11 +165,24 @@ describe('a CSV dataset on a web server', () => {
     const found = await indexed(`${address}/sets/list.csv?key=secret`);
     assert.equal(found.root, `${address}/sets`);
     assert.deepEqual([...found.manifest.sets.train.byteLengths], []);
-    assert.match(found.warnings.join(), /\/sets\/list\.csv are not detected/);
     assert.ok(!found.warnings.join().includes('secret'));
     assert.equal((await found.remote?.read({ path: `${odd}/more/1.PNG` }))?.toString(), `${odd} 1`);
     assert.equal(await found.remote?.addressOf('cat/1.png'), `${address}/sets/cat/1.png`);
   });
+
+  for (const header of ['etag', 'last-modified', 'no-version']) {
+    it(`gets another digest when a file changes or appears, on a server that sends ${header}`, async () => {
+      const served: Record<string, string> = { '/list.csv': list };
+      const address = await serving(served, (file = '') => ({ [header]: `"${file.length}"` }));
+      const digest = async () => (await indexed(`${address}/list.csv`)).manifest.digest;
+      const digests = [await digest()];
+      for (const content of ['a cat', 'another cat']) {
+        served['/cat/1.png'] = content;
+        digests.push(await digest());
+      }
+      assert.deepEqual([new Set(digests).size, await digest()], [3, digests[2]]);
+    });
+  }
 
   it('can be read from a gzip-compressed response', async () => {
     const web = createServer((_, response) => {

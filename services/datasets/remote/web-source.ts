@@ -1,9 +1,7 @@
 // Opens a `spec.data.source` on a web server: a table of samples, or tars. A web server has no listing, so the table's
 // paths are taken as they are written.
 
-import { createHash } from 'node:crypto';
-import { DigestColumn } from '@thaw/common/data/columns.ts';
-import { contentDigits } from '@thaw/common/data/manifest.ts';
+import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import { webRoot } from '@thaw/fetching/remote-root.ts';
@@ -13,7 +11,9 @@ import { parquetFileNames } from '../formats/records/parquet-file.ts';
 import { readSampleTable } from '../formats/tables/sample-table.ts';
 import { isTar } from '../formats/tars/tar-names.ts';
 import type { DataSpec } from '../list-samples.ts';
+import { mapColumn } from '../splits/units.ts';
 import { filesOf } from './remote-files.ts';
+import { webStamps } from './web-stamps.ts';
 import { listWebTars, type WebListing, type WebOptions } from './web-tars.ts';
 
 const field = 'spec.data.source';
@@ -47,17 +47,18 @@ async function readWebTable(spec: DataSpec, { fetching, ledger }: WebOptions): P
   const { samples, warnings } = await withInvalidRows(ledger, () =>
     readSampleTable(shown, field, { ...options, remote: { bytes, root: root.shown } }),
   );
-  const digest = createHash('sha256').update(bytes).digest('hex').slice(0, contentDigits);
-  const stamps = new DigestColumn(Buffer.alloc((samples.length * contentDigits) / 2, digest, 'hex'), contentDigits);
-  const warning =
-    `changes to the files listed in ${shown} are not detected: cached results are reused until that ` +
-    'table changes; use --fresh to recompute them';
+  const look = async () => {
+    fetching?.(`the versions of the files in ${shown}`);
+    const paths = mapColumn(samples.files, (file) => path.relative(root.shown, file));
+    const bytes = new Float64Array(samples.length).fill(Number.NaN);
+    return { bytes, stamps: await webStamps(root, paths), isFromServer: true };
+  };
   return {
     location: shown,
     format: 'csv',
     samples,
-    warnings: [...warnings, warning],
-    looked: { bytes: new Float64Array(samples.length).fill(Number.NaN), stamps, isFromServer: true },
+    warnings,
+    filesOf: look,
     root: root.shown,
     remote: filesOf(root, false),
   };

@@ -23,6 +23,7 @@ import { type TarSource, tarAccess } from '../formats/tars/tar-index-cache.ts';
 import type { DataSpec } from '../list-samples.ts';
 import type { SampleList } from '../sample-list.ts';
 import { filesOf } from './remote-files.ts';
+import { stampOf } from './web-stamps.ts';
 
 export interface WebListing {
   /** URL of the dataset, for messages. */
@@ -30,8 +31,8 @@ export interface WebListing {
   readonly format: DataFormat;
   readonly samples: SampleList;
   readonly warnings: readonly string[];
-  /** The size and stamp of each sample. */
-  readonly looked: StampedFiles;
+  /** Returns the size and stamp of each sample. */
+  readonly filesOf: () => Promise<StampedFiles>;
   /** Base URL of the manifest's paths. */
   readonly root: string;
   readonly remote: RemoteFiles;
@@ -54,7 +55,7 @@ export async function listWebTars(spec: DataSpec, options: WebOptions): Promise<
   const { folder, files: named } = expandPath(source) ?? { folder: above, files: [name] };
   const root = webRoot(`${folder}/`, field);
   const { files } = withoutIgnoredFiles({ files: named.toSorted(compareNames), folders: [] }, ledger);
-  const tars = new Map<string, ListedObject>();
+  const tars = new Map<string, WebTar>();
   for await (const tar of pMapIterable(files, (path) => statTar(root, path), { concurrency })) tars.set(tar.path, tar);
   const { shown } = root;
   options.fetching?.(`the headers of ${tars.size} tars in ${shown}`);
@@ -68,22 +69,22 @@ export async function listWebTars(spec: DataSpec, options: WebOptions): Promise<
     hasLabels: !labelRules(labels).isUnlabeled,
     mayMiss: missingMax !== undefined,
     classes: null,
-    open: async (path) => tarAt(root, tars.get(path) as ListedObject),
+    open: async (path) => tarAt(root, tars.get(path) as WebTar),
   });
   accountForFiles({ root: shown, files, samples: [] }, ledger);
-  const stampOf = new Map(Array.from(tars.values(), ({ path, etag }) => [`${shown}/${path}`, etagStamp(etag)]));
-  const stamps = Buffer.from(Array.from(samples.files, (file) => stampOf.get(file)).join(''), 'hex');
+  const stampByFile = new Map(Array.from(tars.values(), ({ path, stamp }) => [`${shown}/${path}`, stamp]));
+  const stamps = Buffer.from(Array.from(samples.files, (file) => stampByFile.get(file)).join(''), 'hex');
   return {
     location: source,
     format: 'webdataset',
     root: shown,
     samples,
     warnings,
-    looked: {
+    filesOf: async () => ({
       bytes: Float64Array.from(samples.lengths),
       stamps: new DigestColumn(stamps, contentDigits),
       isFromServer: true,
-    },
+    }),
     remote: filesOf(
       root,
       [...tars.values()].every(({ etag }) => etag !== ''),
@@ -91,13 +92,18 @@ export async function listWebTars(spec: DataSpec, options: WebOptions): Promise<
   };
 }
 
-async function statTar(root: RemoteRoot, path: string): Promise<ListedObject> {
-  const part = { offset: 0, bytes: 1 };
-  const { etag, fileBytes = 0 } = await readRemote(root.fileAt(path), field, { bytesMax: 1, part });
-  return { path, bytes: fileBytes, etag: etag ?? '' };
+interface WebTar extends ListedObject {
+  readonly stamp: string;
 }
 
-function tarAt(root: RemoteRoot, { path, bytes: fileBytes, etag }: ListedObject): TarSource {
+async function statTar(root: RemoteRoot, path: string): Promise<WebTar> {
+  const part = { offset: 0, bytes: 1 };
+  const { etag, fileBytes = 0 } = await readRemote(root.fileAt(path), field, { bytesMax: 1, part });
+  const stamp = etag === null ? await stampOf(root.fileAt(path)) : etagStamp(etag);
+  return { path, bytes: fileBytes, etag: etag ?? '', stamp };
+}
+
+function tarAt(root: RemoteRoot, { path, bytes: fileBytes, etag, stamp }: WebTar): TarSource {
   const file = root.fileAt(path);
   const read = async (offset: number, length: number): Promise<Buffer> => {
     const bytes = Math.min(length, fileBytes - offset);
@@ -107,7 +113,7 @@ function tarAt(root: RemoteRoot, { path, bytes: fileBytes, etag }: ListedObject)
     throw new ThawError('DataInvalid', `${file.shown} changed while its headers were being read`);
   };
   return {
-    stamp: [file.shown, fileBytes, etag].join(' '),
+    stamp: [file.shown, fileBytes, etag || stamp].join(' '),
     use: (work) => work({ shown: file.shown, bytes: fileBytes, steps, read }),
   };
 }
