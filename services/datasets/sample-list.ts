@@ -29,6 +29,8 @@ export interface ListedSample {
   readonly group?: string;
   /** A group inferred from a detected column, a repeated id or shared text, used if the job names no group column. */
   readonly likelyGroup?: string;
+  /** The sample's values in further detected group columns, by column name. */
+  readonly otherGroups?: Readonly<Record<string, string>>;
   /** The sample's split, from split folders or a split column. */
   readonly set?: SplitName;
   /** The sample's time range, if it is not the whole file. */
@@ -104,6 +106,8 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   /** Group of each sample; empty if it has none. Splits are stored the same way. */
   readonly #groups = new NameList();
   readonly #likelyGroups = new NameList();
+  /** As JSON. */
+  readonly #otherGroups = new NameList();
   readonly #splits = new NameList();
   /**
    * Start and end of each time range in milliseconds, interleaved. Either all samples have a time range, or none has.
@@ -154,12 +158,14 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     return listed;
   }
 
-  push({ id, file, label, group = '', likelyGroup = '', set, timeRange, regions, ...piece }: ListedSample): void {
+  push(sample: ListedSample): void {
+    const { id, file, label, group = '', likelyGroup = '', otherGroups, set, timeRange, regions, ...piece } = sample;
     this.#ids.push(id);
     this.#files.push(file === this.#root + id ? '' : file);
     this.#labels.push(label);
     this.#groups.push(group);
     this.#likelyGroups.push(likelyGroup);
+    this.#otherGroups.push(otherGroups ? JSON.stringify(otherGroups) : '');
     this.#splits.push(set ?? '');
     if (piece.offset !== undefined) {
       this.offsets.push(piece.offset);
@@ -174,12 +180,14 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     const id = this.#ids.at(index);
     if (id === undefined) return undefined;
     const [group, likelyGroup, set] = [this.#groups, this.#likelyGroups, this.#splits].map((list) => list.at(index));
+    const otherGroups = this.#otherGroups.at(index);
     return {
       id,
       file: this.#files.at(index) || this.#root + id,
       label: this.#labels.at(index),
       ...(group && { group }),
       ...(likelyGroup && { likelyGroup }),
+      ...(otherGroups && { otherGroups: JSON.parse(otherGroups) }),
       ...(set && { set: set as SplitName }),
       ...(this.timeRanges && { timeRange: timeRangeOf(this, index) as TimeRange }),
       ...(this.offsets.length > 0 && { offset: this.offsets[index] as number, bytes: this.lengths[index] as number }),

@@ -12,6 +12,7 @@ import type { SampleList } from '../sample-list.ts';
 import type { SplitAssignment } from './class-checks.ts';
 import { splitByFold } from './folds.ts';
 import { type GivenOptions, givenSplits, officialSplits } from './given-splits.ts';
+import { joinedGroups } from './joined-groups.ts';
 import { type LikelyGroups, likelyGroups, noGrouping, regrouped } from './likely-groups.ts';
 import { type Assignment, relationsOf, relatives, separated, sizeOf, testLeak } from './related-samples.ts';
 import { type Duplicates, groupedForFolds, splitWithDuplicates } from './split-duplicates.ts';
@@ -24,6 +25,8 @@ export interface AssignedSplits extends Omit<SplitAssignment, 'split'> {
   readonly groups: LikelyGroups | null;
   /** The inferred group column, if the job specifies none. */
   readonly groupColumn?: string | undefined;
+  /** Why the job must name its group column, if it must. */
+  readonly groupConflict?: string | undefined;
   /** How Thaw made or completed the splits, for the summary of the dataset. */
   readonly notes: readonly string[];
   /** The number of test samples of an official split that are related to training samples; absent if none is. */
@@ -76,7 +79,8 @@ function chosenSplits(listed: SampleList, split: SplitOptions['split'], context:
 }
 
 function splitByHash(listed: SampleList, context: SplitContext): ChosenSplits {
-  const { split, labels, duplicates, heldOutMax, groups, relations } = context;
+  const { split, labels, duplicates, heldOutMax, relations } = context;
+  const { groups, conflict } = joinedGroups(listed, context.groups);
   const { stratified, stored } = labelRules(labels);
   const { fold } = split;
   const fractions = boundedFractions({ ...split, heldOutMax }, listed.length);
@@ -98,7 +102,7 @@ function splitByHash(listed: SampleList, context: SplitContext): ChosenSplits {
   return {
     sets,
     dividedBy: 'fractions',
-    groupColumn: groups?.column,
+    ...(conflict ? { groupConflict: conflict } : { groupColumn: groups?.column }),
     notes: [method, ...intact.map((text) => `keeping ${text} (data.split.group)`), ...leftOutNotes(sets)],
     obstacles: [
       ...intact.map(

@@ -13,8 +13,13 @@ const columnName = new RegExp(
 );
 const identifierName = /[_ .-](id|no|nr|number)$|[a-z]I[dD]$|[_ .-]I[dD]$/;
 
-export function suggestsSource(column: string): boolean {
-  return columnName.test(column) || identifierName.test(column);
+const sourceName = new RegExp(`^(${people}|${recordings})[_ .-]?(id|no|nr|number|name)?$`, 'i');
+
+/** What a column's name shows: a person or recording, an ID of something else, or only a hint, such as `patient_age`. */
+export function sourceEvidence(column: string): 'source' | 'identifier' | 'hint' | null {
+  if (sourceName.test(column)) return 'source';
+  if (identifierName.test(column)) return 'identifier';
+  return columnName.test(column) ? 'hint' : null;
 }
 
 /** Returns the source in a sample's path, given as its parts without those that name its class or split. */

@@ -42,6 +42,7 @@ export interface ListedVideo {
   readonly group?: string | undefined;
   /** Value of an automatically detected group column, which is used if the job names none. */
   readonly likelyGroup?: string | undefined;
+  readonly otherGroups?: Readonly<Record<string, string>>;
   /** Listed duration, used if the video's header has none. */
   readonly seconds?: number | undefined;
 }

@@ -29,7 +29,7 @@ export async function readSegments(listed: ListedVideos, source: SegmentSource):
   const boxes = videos.map((video) => converter.boxesOf(video));
   const labels = [...converter.classes.names.keys()];
   const lines = new CountList();
-  for (const [i, { id, file, seconds, line, set, group, likelyGroup }] of videos.entries()) {
+  for (const [i, { id, file, seconds, line, set, group, likelyGroup, otherGroups }] of videos.entries()) {
     const videoSegments = (boxes[i] ?? []).flatMap((box) =>
       (box.label === null ? labels : [box.label]).map((label) => ({ ...box, label })),
     );
@@ -44,6 +44,7 @@ export async function readSegments(listed: ListedVideos, source: SegmentSource):
       ...(set && { set }),
       ...(group !== undefined && { group }),
       ...(likelyGroup !== undefined && { likelyGroup }),
+      ...(otherGroups && { otherGroups }),
     });
     if (line !== undefined) lines.push(line);
   }

@@ -17,7 +17,7 @@ import { structureText } from '../tables/json-rows.ts';
 import { completeRows } from '../tables/missing.ts';
 import { whyNoValue } from '../tables/missing-values.ts';
 import { readWithNames } from '../tables/open-table.ts';
-import { withSources } from '../tables/source-columns.ts';
+import { otherGroupsIn, withSources } from '../tables/source-columns.ts';
 import { findColumns } from '../tables/table-columns.ts';
 import { type CsvRows, type Row, rowId } from '../tables/table-rows.ts';
 import { findSeparator, readTags, tagsInList } from '../tags/read-tags.ts';
@@ -58,6 +58,7 @@ export function segmentsOf(list: CsvRows, source: SegmentSource, tool?: ToolColu
     split,
     group,
     likelyGroup,
+    ...(columns.otherGroups ?? []),
     seconds,
     ...derivedFrom,
   ];
@@ -155,6 +156,7 @@ function videoOf(row: Row, { columns, seconds: durationColumn, header, file, lab
     ...(set && { set }),
     ...(group !== undefined && { group: value(group) }),
     ...(value(likelyGroup) !== '' && { likelyGroup: value(likelyGroup) }),
+    ...otherGroupsIn(values, header, columns),
     ...(seconds > 0 && { seconds }),
   };
   if (isEmpty) return { video };

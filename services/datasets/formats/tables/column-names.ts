@@ -18,6 +18,8 @@ export interface TableColumns {
   readonly group?: number | undefined;
   /** The group column that was detected from its name or its values, if the job specifies none. */
   readonly likelyGroup?: number | undefined;
+  /** Further detected group columns, each of whose values can span several groups. */
+  readonly otherGroups?: readonly number[] | undefined;
   /** Columns of each sample's start and end time; absent if samples are whole files. */
   readonly timeRange?: TimeRangeColumns | undefined;
   /** Warnings for the user, as sentences. */

@@ -24,6 +24,7 @@ import { isBlankRow, isUnlabeled, lackingColumn } from './missing.ts';
 import { whyNoValue } from './missing-values.ts';
 import { notANumberText } from './numbers/number-labels.ts';
 import { parseNumber } from './numbers/parse-number.ts';
+import { otherGroupsIn } from './source-columns.ts';
 import { type CsvRows, type Row, rowId } from './table-rows.ts';
 import { parseTimeRange } from './time-ranges.ts';
 
@@ -202,6 +203,7 @@ function sampleOf(row: Row, columns: TableColumns, { file, header, isRemote }: C
     label,
     ...(ownGroup !== undefined && { group: ownGroup }),
     ...(likelyGroup !== '' && { likelyGroup }),
+    ...otherGroupsIn(values, header, columns),
     ...(set && { set }),
     ...(timeRange && { timeRange }),
   };

@@ -95,13 +95,13 @@ test('a table with session and athlete columns is split by athlete if each athle
   assert.deepEqual([inOrder.samples.groupColumn, inOrder.warnings], ['athlete', []]);
   const crossing = await listWith({ match: (i) => `M${Math.floor(i / 14)}`, player: (i) => `P${mixed(i, 23)}` });
   assert.equal(crossing.samples.groupColumn, 'match');
-  assert.match(crossing.warnings.join(), /^samples with the same "player" .*several splits; data\.split\.group/);
+  assert.deepEqual([crossing.samples.at(0)?.otherGroups, crossing.warnings], [{ player: 'P0' }, []]);
 });
 
 test('an unrecognized column that may identify people causes a warning about leakage between splits', async () => {
   const { samples, warnings } = await listWith({ Reiterin: (i) => `R${mixed(i, 7)}` });
   assert.equal(samples.groupColumn, undefined);
-  assert.match(warnings.join(), /^samples with the same "Reiterin" .*several splits/);
+  assert.match(warnings.join(), /data\.split\.group: "Reiterin"/);
 });
 
 test('a column of source video file names is used for grouped splitting', async () => {
@@ -175,9 +175,9 @@ test('a session column is not used for grouped splitting if each session is a si
   );
 });
 
-test('scattered numbers cause a warning if their column is named like a person or an identifier', async () => {
+test('scattered numbers are groups if their column is named like a person or an identifier', async () => {
   for (const name of ['signer', 'Performer No', 'dancer_id', 'cowID', 'width']) {
-    const { warnings } = await listWith({ [name]: (i) => (i >> 2) % 10 });
-    assert.equal(warnings.join().includes(`data.split.group: "${name}"`), name !== 'width', name);
+    const { samples } = await listWith({ [name]: (i) => (i >> 2) % 10 });
+    assert.equal(samples.groupColumn, name === 'width' ? undefined : name);
   }
 });

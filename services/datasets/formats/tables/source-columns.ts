@@ -5,7 +5,7 @@ import path from 'node:path';
 import { CountList } from '@thaw/common/data/columns.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
-import { suggestsSource } from '../../splits/source-names.ts';
+import { sourceEvidence } from '../../splits/source-names.ts';
 import {
   columnKey,
   fillsTemplate,
@@ -39,18 +39,31 @@ export interface SourceOptions {
 }
 
 /**
- * Uses the best source column as the group column, and warns if another one could leak across splits. Inline texts
- * often share attributes, so for them only a known column name counts.
+ * Uses the best source column as the group column, and lists the others that relate its groups. Inline texts often share
+ * attributes, so for them only a known column name counts.
  */
 export function withSources(columns: TableColumns, list: CsvRows, options: SourceOptions): TableColumns {
   const isPresplit = columns.split !== undefined;
   const found = sourceColumns(list, columns, options).filter(({ isKnown }) => isKnown || !columns.hasInlineSamples);
   const best = found.find(({ rank }) => rank >= (isPresplit ? 2 : 1));
-  const other = found.find((one) => one !== best && (!best || (one.rank >= 2 && !isWithin(one.keys, best.keys))));
-  const name = other && list.header[other.position];
-  const warning = `samples with the same "${name}" may be in several splits; data.split.group: "${name}" keeps them together`;
-  const warnings = other && !isPresplit ? [...columns.warnings, warning] : columns.warnings;
-  return { ...columns, likelyGroup: best?.position, warnings };
+  if (best) {
+    const others = found.filter(({ rank, keys }) => rank >= 2 && !isWithin(keys, best.keys));
+    return { ...columns, likelyGroup: best.position, otherGroups: others.map(({ position }) => position) };
+  }
+  if (!found[0] || isPresplit) return columns;
+  const name = list.header[found[0].position];
+  const warning = `"${name}" is read as an attribute; if it names a person or a recording, set data.split.group: "${name}"`;
+  return { ...columns, warnings: [...columns.warnings, warning] };
+}
+
+/** Returns a row's values in the further group columns, by column name. */
+export function otherGroupsIn(
+  values: readonly string[],
+  header: readonly string[],
+  { otherGroups = [] }: TableColumns,
+) {
+  const entries = otherGroups.flatMap((position) => (values[position] ? [[header[position], values[position]]] : []));
+  return entries.length > 0 && { otherGroups: Object.fromEntries(entries) as Record<string, string> };
 }
 
 interface SourceColumn {
@@ -95,12 +108,10 @@ function sourceColumns({ header, rows }: CsvRows, known: TableColumns, { of, has
     const isKnown = groupColumnNames.has(columnKey(header[position] as string));
     const column = { position, isKnown, keys: keys.packed() };
     const stats = statsOf(column.keys);
-    const isSuggested =
-      suggestsSource(header[position] as string) &&
-      stats.values >= valuesMin &&
-      stats.shared >= sharedMin * stats.files;
-    const rank = rankOf(stats, { ...kind, isKnown }) ?? (isSuggested ? 0 : null);
-    if (rank === null || (label !== undefined && isLabel(column, stats.values, classes.packed()))) return [];
+    const [rank] = [rankOf(stats, { ...kind, isKnown }), rankByName(stats, header[position] as string)]
+      .filter((one) => one !== null)
+      .sort((a, b) => b - a);
+    if (rank === undefined || (label !== undefined && isLabel(column, stats.values, classes.packed()))) return [];
     return [{ ...column, rank, values: stats.values }];
   });
   return preferCoarser(found.sort((a, b) => b.rank - a.rank || b.values - a.values));
@@ -195,6 +206,13 @@ function rankOf({ files, values, shared, runs }: ColumnStats, kind: Kind): Sourc
   if (kind.areFiles) return 2;
   if (kind.areNumbers) return null;
   return values >= manyValues ? 1 : 0;
+}
+
+function rankByName({ files, values, shared }: ColumnStats, name: string): SourceColumn['rank'] | null {
+  const evidence = sourceEvidence(name);
+  if (evidence === null || values < valuesMin || shared < sharedMin * files) return null;
+  if (evidence === 'source') return 2;
+  return evidence === 'identifier' && values >= unknownMin ? 1 : 0;
 }
 
 /** Whether a column restates the class, a superclass or a subclass, allowing for a few errors. */

@@ -55,6 +55,7 @@ export function accountForTable(
     ...(split !== undefined && { splits: named(split) }),
   });
   const used = new Set([sample, textPair, label, id, split, group, likelyGroup, timeRange?.start, timeRange?.end]);
+  for (const position of columns.otherGroups ?? []) used.add(position);
   const mayPair = of.canBeInline && hasInlineSamples && label !== undefined && textPair === undefined;
   const texts = mayPair ? otherTexts(table, used) : [];
   const remedyFor = (name: string): string | undefined => {
