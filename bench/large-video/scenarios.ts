@@ -1,8 +1,7 @@
 // The runs of the large-video benchmark. Its small version in the slow tests uses the same ones.
 
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { splitCheckFolder } from '@thaw/datasets/near-duplicates/split-check-cache.ts';
 import type { GpuScaling } from '@thaw/plan/gpu-scaling.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
@@ -178,9 +177,7 @@ export function plannedTimes(setup: Setup, options: Partial<RunOptions>, flags: 
 
 /** Has the pretrained models, but no result of any earlier job. */
 export async function emptyWorkspace(folder: string): Promise<string> {
-  const workspace = await ownCache(await mkdtemp(path.join(folder, 'workspace-')));
-  await rm(path.join(workspace, splitCheckFolder));
-  return workspace;
+  return ownCache(await mkdtemp(path.join(folder, 'workspace-')));
 }
 
 /** Whether the pass is running and has stored at least this fraction of the clips. */

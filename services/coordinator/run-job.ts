@@ -14,7 +14,6 @@ import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
-import { searchInBackground } from '@thaw/datasets/near-duplicates/background-search.ts';
 import { readabilityCheck } from '@thaw/datasets/remote/object-faults.ts';
 import { sharedFeatureFolder } from '@thaw/plan/feature-space.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -247,16 +246,6 @@ async function coordinate({
   };
   // Must run before any child process starts, which would otherwise outlive a run that was just cancelled.
   options.started({ cancel, stop: stopOrCancel });
-  // A trial that is paused to be compared has no report yet.
-  const duplicateSearch =
-    prepared.plan.pause || prepared.plan.lacksSamples || prepared.job.data.nearDuplicates
-      ? null
-      : searchInBackground({
-          ...prepared,
-          task: prepared.job.task,
-          cacheDirectory,
-          failed: (reason) => log.warn({ reason }, 'the search for near-duplicates across splits failed'),
-        });
   const needs = trainerNeeds(prepared);
   const preprocessors = preprocessorsOf(prepared, options, { taken, firstEvent });
   const ports: CoordinatorPorts = {
@@ -276,7 +265,7 @@ async function coordinate({
     preprocessors,
     trainerSlots: options.trainerSlots && trainerSlotsIn(availableMemory(), needs, options.trainerSlots),
     isReplaced: options.replaced !== undefined,
-    exporter: resultExporter({ out, prepared, blobs, clock: systemClock, ...(duplicateSearch && { duplicateSearch }) }),
+    exporter: resultExporter({ out, prepared, blobs, clock: systemClock }),
     replan: (head) => runEstimates(prepared, options, head),
     withdraw: () => removeExport(out),
     stages: createStageCache({ cacheDirectory, bytesMax: stageBytes, since: stagesSince, blobs, log, wall }),
@@ -298,9 +287,7 @@ async function coordinate({
     resume: () => coordinator.resume(),
     exited: (exit) => coordinator.post({ kind: 'exited', ...exit }),
   });
-  return serve(coordinator, { options, prepared, sessions, blobs, jobs, preprocessors }).finally(() =>
-    duplicateSearch?.close(),
-  );
+  return serve(coordinator, { options, prepared, sessions, blobs, jobs, preprocessors });
 }
 
 /** A job that has trainers, or a checkpoint, has had its preprocessing. */

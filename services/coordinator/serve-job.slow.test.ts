@@ -54,7 +54,6 @@ function start(run: string, changes: Partial<ServeOptions> = {}) {
       takeOver: false,
       stageBytes: 0,
       stagesSince: 0,
-      // A run with a pause point starts no near-duplicate search.
       pause: { stage: 0, epochs: 1 },
       runToken: own,
       coordinatorId: own,

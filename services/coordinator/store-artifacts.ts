@@ -33,6 +33,7 @@ export async function storeArtifacts(prepared: PreparedJob, storing: StoreOption
   const { job, graph, previousGraph, manifest, weights, dataRoot, sharedFolder, sharedBucket, plan } = prepared;
   const weightsDigests: Digest[] = [];
   for (const values of weightBlobs(graph, weights)) weightsDigests.push(await storeWeights(values, storing));
+  if (prepared.earlierPrints) await blobs.put(prepared.earlierPrints);
   const testStride = checkedTestStride(job, plan.samples.test);
   return {
     ...plan,
@@ -44,6 +45,7 @@ export async function storeArtifacts(prepared: PreparedJob, storing: StoreOption
       ...(previousGraph && { previousGraph: await blobs.put(canonicalJson(previousGraph)) }),
       weights: weightsDigests,
       ...(prepared.servedState && { served: await blobs.put(prepared.servedState) }),
+      ...(job.data.earlierPrints && { earlierPrints: job.data.earlierPrints }),
       dataRoot,
       ...(sharedFolder !== undefined && {
         sharedFolder: sharedBucket ? sharedFolder : await ensureFolder(sharedFolder),

@@ -1,6 +1,7 @@
 // Builds the manifest for a job's dataset: lists the samples, splits them, and computes each file's digest. Reports
 // problems with the dataset, but decodes no sample.
 
+import path from 'node:path';
 import { type Column, type DigestColumn, TextList } from '@thaw/common/data/columns.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
@@ -26,11 +27,13 @@ import { type DataSpec, listSamples } from './list-samples.ts';
 import { folderOf, type IndexOptions, locate } from './locate-source.ts';
 import { makeManifest } from './make-manifest.ts';
 import { rejectMissingClass } from './missing-classes.ts';
+import { cachedTextPrints, type ReadRemoteText } from './near-duplicates/read-text-prints.ts';
+import { similarTexts } from './near-duplicates/text-prints.ts';
 import { archivedSamples, archiveWarnings } from './remote/archived-objects.ts';
 import { isInBucket, requireBucketLabels, stampedObjects, withBucketSource } from './remote/bucket-source.ts';
 import { filesOf as remoteFilesOf } from './remote/remote-files.ts';
 import { isOnWeb, listWeb } from './remote/web-source.ts';
-import { seenSamples, trainedSamplesOf } from './sample-keys.ts';
+import { type IdentifiedSamples, seenSamples, trainedSamplesOf } from './sample-keys.ts';
 import type { LabelColumn, ListedSample, SampleList } from './sample-list.ts';
 import { assignSplits, completeReading } from './splits/assign-splits.ts';
 import { requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
@@ -41,7 +44,6 @@ import { hasFileNames, noGrouping } from './splits/likely-groups.ts';
 import { namedCopies } from './splits/named-copies.ts';
 import { groupFolds } from './splits/selection-folds.ts';
 import { type Duplicates, withGroups } from './splits/split-duplicates.ts';
-import { textCopies } from './splits/text-copies.ts';
 import type { BucketFolder } from './storage/bucket-folder.ts';
 import { errorWithAddresses, withAddresses } from './storage/mounts.ts';
 
@@ -106,6 +108,7 @@ export async function findSamples(spec: DataSpec, options: IndexOptions): Promis
   const implausible = labelWarnings(found.listed, spec, reading.labels);
   return {
     ...found,
+    identify: () => identify(found, spec, options),
     reading: withAddresses(reading),
     warnings: withAddresses([
       ...implausible,
@@ -116,11 +119,23 @@ export async function findSamples(spec: DataSpec, options: IndexOptions): Promis
   };
 }
 
+async function identify(found: ListedSamples, { of }: DataSpec, options: IndexOptions): Promise<IdentifiedList> {
+  const { listed, root, remote, bucket } = found;
+  const files = await found.filesOf();
+  if (!of.canBeInline) return { listed, samples: listed, files: [files] };
+  const readRemote: ReadRemoteText | undefined =
+    remote &&
+    (({ file, offset, bytes }) =>
+      remote.read({ path: bucket?.objectPath(file) ?? path.relative(root, file), offset, bytes }));
+  const textPrints = await cachedTextPrints(listed, { ...options, files, readRemote });
+  return { listed, samples: listed, files: [files], textPrints };
+}
+
 type ListOptions = IndexOptions & Pick<ReaderOptions, 'ledger'>;
 
 /** Makes the manifest of listed samples. Throws SourceNotFound or DataInvalid. */
 export async function indexFound(
-  { listed, location, format, root, reading, warnings, filesOf, remote, bucket, areParts, arePairs }: FoundSamples,
+  { listed, location, format, root, reading, warnings, identify, remote, bucket, areParts, arePairs }: FoundSamples,
   spec: DataSpec,
 ): Promise<IndexedDataset> {
   const { split, labels = 'classes' } = spec;
@@ -141,9 +156,10 @@ export async function indexFound(
   };
   // The first split validates the listing before any file is hashed.
   const provisional = divide();
-  const files = await filesOf();
-  const duplicates = duplicatesIn(listed, files, spec);
-  const wasSeen = seenIn(listed, files, spec);
+  const identified = await identify();
+  const [files] = identified.files;
+  const duplicates = duplicatesIn(identified, spec);
+  const wasSeen = seenIn(identified, spec);
   const { assigned, classWarnings, classes, labelsRead } =
     duplicates?.size || wasSeen ? divide(duplicates, wasSeen) : provisional;
   const { sets } = assigned;
@@ -167,23 +183,31 @@ export async function indexFound(
     warnings: withAddresses([...listingWarnings, ...skipWarnings, ...fileWarnings]),
     listingWarnings: withAddresses(listingWarnings),
     labelForm: listed.labelForm,
-    trainedSamples: trainedSamplesOf({ listed, samples: listed, files: [files] }, { ...spec, ...assigned, manifest }),
+    trainedSamples: trainedSamplesOf(identified, { ...spec, ...assigned, manifest }),
     ...(remote && { remote }),
     ...(areParts && { areParts }),
     ...(arePairs && { arePairs }),
   };
 }
 
-export interface FoundSamples {
-  readonly listed: SampleList;
+export interface FoundSamples extends ListedSamples {
   readonly reading: DataReading;
+  /** Returns the files' digests or stamps, and the fingerprints of texts. Called only after the listing is validated. */
+  readonly identify: () => Promise<IdentifiedList>;
+}
+
+interface IdentifiedList extends IdentifiedSamples {
+  readonly files: readonly [FileDigestColumn | StampedFiles];
+}
+
+interface ListedSamples {
+  readonly listed: SampleList;
   /** Path or URL of the dataset, for messages. */
   readonly location: string;
   readonly format: DataFormat;
   /** Folder that the manifest's relative paths start from. */
   readonly root: string;
   readonly warnings: readonly string[];
-  /** Returns the files' digests or stamps. Called only after the listing is validated. */
   readonly filesOf: () => Promise<FileDigestColumn | StampedFiles>;
   readonly remote?: RemoteFiles;
   /** The folder with the samples' objects, if they are in a bucket. */
@@ -192,7 +216,7 @@ export interface FoundSamples {
   readonly arePairs?: true | undefined;
 }
 
-async function findLocalSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
+async function findLocalSamples(spec: DataSpec, options: ListOptions): Promise<ListedSamples> {
   const main = await locate(spec.source, 'spec.data.source', options);
   const { format, samples: listed, warnings, written, areParts, arePairs } = await listAt(spec, main, options);
   const root = await folderOf(main);
@@ -220,7 +244,7 @@ function listAt(spec: DataSpec, main: string, options: ListOptions) {
   );
 }
 
-async function findBucketSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
+async function findBucketSamples(spec: DataSpec, options: ListOptions): Promise<ListedSamples> {
   requireBucketLabels(spec.source, spec.labels);
   const mount = { ...options, field, isFile: spec.format === 'csv' && !spec.source.endsWith('/') };
   return withBucketSource(spec.source, mount, async (location, bucket) => {
@@ -239,7 +263,7 @@ async function findBucketSamples(spec: DataSpec, options: ListOptions): Promise<
   });
 }
 
-async function findWebSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
+async function findWebSamples(spec: DataSpec, options: ListOptions): Promise<ListedSamples> {
   const { samples, ...found } = await listWeb(spec, options);
   samples.mergeEquivalentNames();
   return { ...found, listed: samples };
@@ -247,26 +271,24 @@ async function findWebSamples(spec: DataSpec, options: ListOptions): Promise<Omi
 
 /** Returns the samples that are copies of each other, by their contents or names; undefined if none are known. */
 export function duplicatesIn(
-  listed: SampleList,
-  files: FileDigestColumn | StampedFiles,
+  { listed, files: [files], textPrints }: IdentifiedList,
   { of, split }: Pick<DataSpec, 'of' | 'split'>,
 ): Duplicates | undefined {
   // The time ranges of one file have its name, and stay together anyway.
   const trustsNames = hasFileNames(listed, of) && !listed.timeRanges && hashSplitOf(split).group !== noGrouping;
   return withGroups(exactDuplicates(listed, files), [
-    ...(of.canBeInline && !('stamps' in files) ? textCopies(listed, files) : []),
+    ...(textPrints ? similarTexts(textPrints).map((pair) => pair.map((row) => listed.ids.at(row) as string)) : []),
     ...(trustsNames ? namedCopies(listed) : []),
   ]);
 }
 
-/** Returns whether each sample is among the keys in `seen`; undefined without such keys. */
+/** Returns whether each sample is among those in `seen`; undefined without such a record. */
 export function seenIn(
-  listed: SampleList,
-  files: FileDigestColumn | StampedFiles,
+  identified: IdentifiedSamples,
   { seen, of, split }: Pick<DataSpec, 'seen' | 'of' | 'split'>,
 ): boolean[] | undefined {
   const isGrouped = hashSplitOf(split).group !== noGrouping;
-  return seen && seenSamples({ listed, samples: listed, files: [files] }, seen, isGrouped ? of : null);
+  return seen && seenSamples(identified, seen, isGrouped ? of : null);
 }
 
 /** Returns the samples with equal bytes and time ranges. */

@@ -2,6 +2,7 @@
 
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
+import type { SeenSamples } from '@thaw/common/data/trained-samples.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DataFormat, ResolvedSplit } from '@thaw/job/resolved-job.ts';
 import { InputLedger } from './formats/accounting/input-ledger.ts';
@@ -23,8 +24,8 @@ export interface DataSpec extends Pick<SampleReadOptions, 'labels' | 'of' | 'col
   readonly split: ResolvedSplit;
   /** Set if the job has its own fractions, which replace the dataset's splits. */
   readonly splitsAgain?: true;
-  /** The keys of the samples that the job's initial model was trained on; absent if it has no record. */
-  readonly seen?: BigUint64Array | undefined;
+  /** The samples that the job's initial model was trained on; absent if it has no record. */
+  readonly seen?: SeenSamples | undefined;
   /** See `Fractions`. */
   readonly heldOutMax?: number | undefined;
   /** Set if the job may search for its head, which needs folds that keep groups intact. */

@@ -15,7 +15,7 @@ function clips(nameOf: (i: number, label: number) => string, first = 0): Record<
 
 async function indexed(context: TestContext, files: Record<string, string>, earlier?: TrainedSamples, split = {}) {
   const folder = await folderWith(context, files);
-  const spec = { source: 'file:set', split: resolveSplit(split), of: clipModality, seen: earlier?.keys };
+  const spec = { source: 'file:set', split: resolveSplit(split), of: clipModality, seen: earlier };
   const data = await indexDataset(spec, { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') });
   const [train = [], validation = [], tested = []] = await Promise.all(
     Object.values(data.manifest.sets).map(({ paths }) =>

@@ -6,11 +6,14 @@ import path from 'node:path';
 import type { Column } from '@thaw/common/data/columns.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { type DataManifest, timeRangeOf } from '@thaw/common/data/manifest.ts';
-import { hasKey, keySet, type TrainedSamples } from '@thaw/common/data/trained-samples.ts';
+import { areComparable, type PrintRecord, withEarlierPrints } from '@thaw/common/data/print-record.ts';
+import { hasKey, keySet, type SeenSamples, type TrainedSamples } from '@thaw/common/data/trained-samples.ts';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { hashSplitOf } from '@thaw/job/resolve.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { FileDigestColumn, StampedFiles } from './digests/digest-files.ts';
 import type { DataSpec } from './list-samples.ts';
+import { printWords, textRules, textsSeenIn } from './near-duplicates/text-prints.ts';
 import type { ListedSample, SampleList } from './sample-list.ts';
 import { hasFileNames, type LikelyGroups, noGrouping } from './splits/likely-groups.ts';
 import type { Assignment } from './splits/related-samples.ts';
@@ -21,6 +24,8 @@ export interface IdentifiedSamples {
   readonly listed: SampleList;
   readonly samples: Column<ListedSample>;
   readonly files: readonly (FileDigestColumn | StampedFiles)[];
+  /** The fingerprints of the samples, if they are texts. */
+  readonly textPrints?: Uint32Array | undefined;
 }
 
 interface RecordOptions extends Pick<DataSpec, 'split' | 'seen'> {
@@ -41,15 +46,27 @@ export function trainedSamplesOf(identified: IdentifiedSamples, options: RecordO
   }
   const contents = contentKeys(identified).map((keys) => keys.filter((_, index) => sets[index] === 'train'));
   return {
-    keys: keySet([...contents, BigUint64Array.from(names, groupKey), ...(seen ? [seen] : [])]),
+    keys: keySet([...contents, BigUint64Array.from(names, groupKey), ...(seen ? [seen.keys] : [])]),
     groupColumn: column ?? groups?.column,
     validationDigest: validationDigest(manifest),
+    prints: identified.textPrints && withEarlierPrints(trainedTexts(identified.textPrints, sets), seen?.prints),
   };
 }
 
-/** Returns whether each sample has a content or, unless `of` is null, a group among the keys. */
-export function seenSamples(identified: IdentifiedSamples, keys: BigUint64Array, of: SampleFiles | null): boolean[] {
-  const { listed, samples } = identified;
+function trainedTexts(textPrints: Uint32Array, sets: Assignment): PrintRecord {
+  const prints = textPrints.filter((_, i) => sets[Math.floor(i / printWords)] === 'train');
+  return { ...textRules, prints: viewBytes(prints), labels: new Int32Array(prints.length / printWords) };
+}
+
+/** Returns whether each sample has a content, a similar text or, unless `of` is null, a group in the record. */
+export function seenSamples(
+  identified: IdentifiedSamples,
+  { keys, prints }: SeenSamples,
+  of: SampleFiles | null,
+): boolean[] {
+  const { listed, samples, textPrints } = identified;
+  const similar =
+    textPrints && prints && areComparable(prints, textRules) ? textsSeenIn(prints, textPrints) : undefined;
   const contents = contentKeys(identified);
   // A dataset can have too few samples of a group to show that it is one, so every possible group counts.
   const groupsOf = (sample: ListedSample, files: SampleFiles) => [
@@ -62,6 +79,7 @@ export function seenSamples(identified: IdentifiedSamples, keys: BigUint64Array,
   return Array.from(
     samples,
     (sample, index) =>
+      similar?.has(index) ||
       contents.some((column) => hasKey(keys, column[index] as bigint)) ||
       (of !== null && groupsOf(sample, of).some((name) => hasKey(keys, groupKey(name)))),
   );

@@ -236,6 +236,7 @@ export interface PlanArtifacts {
   readonly weights: readonly string[];
   /** The trained tensors of the served model, as a state; absent where there is none to test. */
   readonly served?: string;
+  readonly earlierPrints?: string;
   /** Folder that the manifest's relative paths start from. */
   readonly dataRoot: string;
   /** The folder or bucket of `trainers.cache.shared`; absent if features are shared through the coordinator's cache. */

@@ -123,9 +123,8 @@ function resolveData(spec: JobSpec, { format, samples }: JobFacts, shards: numbe
 }
 
 function nearDuplicateRule({ task, data }: JobSpec): Pick<ResolvedData, 'nearDuplicates'> {
-  const { preview, windows } = modalityOf(task);
-  // Only samples of pixels have a preview.
-  if (!preview || windows) return {};
+  // Texts are compared before they are split.
+  if (modalityOf(task).canBeInline) return {};
   // A job that names its groups has said which samples come from one recording.
   return { nearDuplicates: task === 'videoClassification' && data.split.group === undefined ? 'scenes' : 'copies' };
 }

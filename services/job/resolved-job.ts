@@ -2,6 +2,7 @@
 // it is stored and never modified. No later code reads the YAML or applies a default.
 
 import type { BadSampleLimit } from '@thaw/common/data/bad-sample-limit.ts';
+import type { Digest } from '@thaw/common/data/digest.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { AdapterRules } from '@thaw/graph/adapters/adapted-layers.ts';
@@ -90,9 +91,11 @@ export interface ResolvedData extends BadSampleLimit {
   readonly testViews?: TestViews;
   /**
    * The held-out samples that trainers leave out (ADR 55): copies of training samples, or also other parts of their
-   * recordings. Without it, a background search only reports near-duplicates.
+   * recordings. Absent for texts.
    */
   readonly nearDuplicates?: 'copies' | 'scenes';
+  /** The blob with the fingerprints of the samples that the initial model was trained on, which count as training samples. */
+  readonly earlierPrints?: Digest;
   /** The quality of a video job's compact copies. */
   readonly copyRecipe?: CopyRecipe;
 }

@@ -54,7 +54,7 @@ import { planRun } from './plan-run.ts';
 import { prepareStages } from './prepare-stages.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { openPreviousTask, type PreviousTask, withPreviousTask } from './previous-task.ts';
-import { seenKeys } from './seen-samples.ts';
+import { seenBy, withEarlierRecord } from './seen-samples.ts';
 import { type StoredDataset, storedChunks } from './stored-dataset.ts';
 
 export interface PrepareOptions {
@@ -101,14 +101,12 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   const { baseDir, cacheDirectory, keepsDigests, s3, fetching, onListed, overrides = {}, architecture } = options;
   const { hub, begunWith, stored, cutting, hasTensorflow = trainersHaveTensorflow() } = options;
   const sourceOptions = { baseDirectory: baseDir, cacheDirectory, keepsDigests, fetching, onListed, s3 };
+  const seen = await withJobLocation(parsed, () => seenBy([parsed.job.spec.model], baseDir), locateDataField);
   const index = async (endMark?: string) =>
     options.indexed ??
     withJobLocation(
       parsed,
-      async () => {
-        const seen = await seenKeys([parsed.job.spec.model], baseDir);
-        return indexDataset({ ...dataSpecOf(parsed.job.spec), endMark, seen }, sourceOptions);
-      },
+      () => indexDataset({ ...dataSpecOf(parsed.job.spec), endMark, seen }, sourceOptions),
       locateDataField,
     );
   // Some tasks need the dataset before the model. For dense prediction, image sizes determine the input size. For
@@ -145,7 +143,8 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
     : await withJobLocation(parsed, () => chunkSamples({ data, samples }, chunking), locateDataField);
   const completed = withRecipe(parsed, pretrained, { ...factsOf(spec, pretrained, cut), hasTensorflow, trace });
   const resolved = resolveJob(completed.parsed, completed.facts, overrides);
-  const job = architecture ? { ...resolved, model: inheritedModel(resolved.model, architecture) } : resolved;
+  const inherited = architecture ? { ...resolved, model: inheritedModel(resolved.model, architecture) } : resolved;
+  const { job, ...earlier } = withEarlierRecord(inherited, seen);
   if (!stored) requireFrameRates(job, data);
   const model = await buildTrainableModel(
     { parsed, job, pretrained },
@@ -156,7 +155,7 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
     () => openPreviousTask(job, model.original, sourceOptions),
     locateRetentionField,
   );
-  return assemble(parsed, { job, model, cut, previousTask, sampling, trace }, options);
+  return { ...(await assemble(parsed, { job, model, cut, previousTask, sampling, trace }, options)), ...earlier };
 }
 
 /** Completes the job file with the recipe of its task. */

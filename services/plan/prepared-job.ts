@@ -57,6 +57,8 @@ export interface PreparedJob {
   readonly dataRoot: string;
   /** The record for the trained model. Absent in a resumed run, which has stored it. */
   readonly trainedSamples?: TrainedSamples;
+  /** The blob of `job.data.earlierPrints`. A resumed run may lack it, and has stored it. */
+  readonly earlierPrints?: Uint8Array;
   /** Maximum positions per sequence that need logits in training; absent if all do. */
   readonly lossPositionsMax?: number;
   /** Test prompts for checking exports; absent if the model is not generative. */

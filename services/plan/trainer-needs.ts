@@ -2,7 +2,7 @@
 // constants were measured on models with 3 to 82 million weights. Pure.
 
 import { downloadScratchBytes } from '@thaw/common/data/download-budget.ts';
-import { setNames } from '@thaw/common/data/manifest.ts';
+import { setNames, splitNames } from '@thaw/common/data/manifest.ts';
 import { assumedBytes } from '@thaw/common/data/sample-file.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { diskCacheBytesDefault } from '@thaw/common/features/folder-budget.ts';
@@ -25,6 +25,7 @@ import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { podCacheBytesMax } from '@thaw/schedule/cost-constants.ts';
 import { type ResolvedStage, stageSamples, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
+import { printBytesOf, windowsPerVideoMax } from '@thaw/tasks/evaluation/pixel-print.ts';
 import { loaderCoresMax } from '@thaw/tasks/modalities/loader-layout.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { largestLive, outputsOf, withLossPositions } from './activation-sizes.ts';
@@ -69,7 +70,7 @@ export interface TrainerNeeds {
   readonly cacheBytes: number;
 }
 
-/** Memory for the coordinator, the broker and the near-duplicate search. */
+/** Memory for the coordinator and the broker. */
 const overheadBytes = 1e9;
 
 /** Number of trainers that fit in a machine's memory, up to the number that its CPU cores allow. */
@@ -91,12 +92,31 @@ export function trainerNeeds(prepared: PreparedJob, cores = loaderCoresMax): Tra
   return {
     processors: hasGpu ? gpuFeeding(prepared).dedicatedCores : job.trainers.threads,
     memoryBytes:
-      Math.max(...stages.map(({ memoryBytes }) => memoryBytes)) + (hasGpu ? loaderBytes(prepared, cores) : 0),
+      Math.max(...stages.map(({ memoryBytes }) => memoryBytes)) +
+      fingerprintBytes(prepared) +
+      (hasGpu ? loaderBytes(prepared, cores) : 0),
     featureBytes: Math.max(...stages.map(({ featureBytes }) => featureBytes)),
     // Downloaded weights, and states waiting for upload to the coordinator.
     scratchBytes: temporaryBytes + 4 * weights + downloadScratchBytes(prepared.manifest) + cacheBytes,
     cacheBytes,
   };
+}
+
+/** The index's bytes per fingerprint: two hashes with their rows, a label, and the lists that are built while it is loaded. */
+const printIndexBytes = 200;
+
+/** Every trainer holds the fingerprints of all samples. The first one copies those of the training set to store them. */
+export function fingerprintBytes({ job, manifest, earlierPrints }: PreparedJob): number {
+  if (!job.data.nearDuplicates) return 0;
+  const printBytes = printBytesOf(modalityOf(job.task).inputShape(job.model.preprocessing));
+  const [train = 0, ...heldOut] = splitNames.map((set) => {
+    const { ids, videos } = manifest.sets[set];
+    return videos ? videos.length * windowsPerVideoMax : ids.length;
+  });
+  const earlier = (earlierPrints?.length ?? 0) / printBytes;
+  // With an earlier model's fingerprints, the index has its own copy of both.
+  const copies = earlier > 0 ? 3 : 2;
+  return Math.ceil((train + earlier) * (copies * printBytes + printIndexBytes) + sumOf(heldOut) * printBytes);
 }
 
 /** A pod caches a small job whole. Of a large one, it caches one stage's features for its share of the smallest group. */

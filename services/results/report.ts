@@ -131,7 +131,7 @@ export interface Report {
   readonly concerns?: readonly Concern[];
   /** The change most likely to improve the model, based on the run's metrics; absent if they suggest none. */
   readonly advice?: Advice;
-  /** Near-duplicate samples across splits; absent if they were not checked. */
+  /** Near-duplicate samples across splits; absent for texts, whose near-duplicates are not in several splits. */
   readonly nearDuplicates?: SplitCheck;
 }
 
@@ -299,16 +299,13 @@ export interface LevelChoice {
 }
 
 export interface SplitCheck {
-  /**
-   * Number of samples compared: all readable images or clips. Other samples are picked evenly from each split, up to a
-   * limit.
-   */
+  /** Number of samples compared: all readable ones. */
   readonly compared: Readonly<Record<SplitName, number>>;
-  /** Samples of each split that are near-duplicates of a sample in an earlier split (train, validation, test). */
+  /** Samples of each split that are near-duplicates of a training sample. */
   readonly found: { readonly validation: number; readonly test: number };
   /** Set if they were left out of validation and the test. */
   readonly areLeftOut?: true;
-  /** The near-duplicates, most similar first. A long list is truncated. Of images and clips, it has only test samples. */
+  /** The near-duplicates in the test set, most similar first. A long list is truncated. */
   readonly listed: readonly NearDuplicate[];
 }
 

@@ -74,6 +74,8 @@ export interface ResultFiles {
   readonly dataset: string;
   /** The record of the training samples, from the start of the run on. */
   readonly savedSamples: string;
+  /** The fingerprints of the training samples. */
+  readonly fingerprints: string;
   /** The raw test statistics of one cross-validation fold. */
   readonly testedFold: string;
   /** The trained tensors of a served run, which later runs use to test it again. */
@@ -131,6 +133,7 @@ export function resultFiles(out: string): ResultFiles {
     givenJob: path.join(out, '.thaw', 'given-job.json'),
     dataset: path.join(out, '.thaw', 'dataset'),
     savedSamples: path.join(out, '.thaw', 'dataset', 'samples.json'),
+    fingerprints: path.join(out, '.thaw', 'fingerprints'),
     testedFold: path.join(out, '.thaw', 'tested-fold.json'),
     trained: path.join(out, '.thaw', 'trained.safetensors'),
     mlflow: path.join(out, '.thaw', 'mlflow.json'),

@@ -2,8 +2,11 @@
 // was trained on (ADR 57). Models are given away, so the file has no sample's name.
 
 import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { decodePrints, type PrintRecord } from '@thaw/common/data/print-record.ts';
 import type { TrainedSamples } from '@thaw/common/data/trained-samples.ts';
+import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { z } from 'zod';
 import { readVersionedFile } from './read-json-file.ts';
@@ -20,7 +23,7 @@ const schema = z.object({
   validationDigest: z.string(),
 });
 
-export async function writeTrainedSamples(file: string, { keys, ...facts }: TrainedSamples): Promise<void> {
+export async function writeTrainedSamples(file: string, { keys, prints: _, ...facts }: TrainedSamples): Promise<void> {
   const text = Buffer.from(keys.buffer, keys.byteOffset, keys.byteLength).toString('base64');
   await writeJsonAtomic(file, { version, ...facts, keys: text }, 'writing the record of the training samples');
 }
@@ -41,4 +44,17 @@ export function trainedSamplesFile(location: string): string | undefined {
   const inOutput = resultFiles(location).trainedSamples;
   const name = path.basename(inOutput);
   return [inOutput, ...['.', '..', '../..'].map((folder) => path.join(location, folder, name))].find(existsSync);
+}
+
+/** Returns the path of the fingerprints that belong to a model's record, if the model is still in its output folder. */
+export function fingerprintsFile(record: string): string | undefined {
+  const { trainedSamples, fingerprints } = resultFiles(path.join(record, '../..'));
+  return trainedSamples === record && existsSync(fingerprints) ? fingerprints : undefined;
+}
+
+/** Returns undefined if the model has no fingerprints. Throws StorageFailed, ModelInvalid or VersionUnknown. */
+export async function readFingerprints(record: string): Promise<PrintRecord | undefined> {
+  const file = fingerprintsFile(record);
+  if (file === undefined) return undefined;
+  return decodePrints(await readFile(file).catch(failStorage(file, 'reading the fingerprints')), file);
 }

@@ -70,7 +70,7 @@ test('a job on a bucket outside AWS_REGION survives a coordinator that is killed
   };
 
   const run = await startThaw(['run', 'job.yaml', '--trainers', '1', '--out', 'out', '--json'], { cwd: folder, env });
-  // The near-duplicate search downloads one sample at a time, so several downloads are a trainer's.
+  // The coordinator downloads few samples, so several downloads at once are a trainer's.
   await until(run, () => held?.[3]);
   process.kill(await oneOf(run, 'coordinator'), 'SIGKILL');
   for (const serve of held) serve();

@@ -21,7 +21,7 @@ const jobWith = (schedule: object, data: object = {}) => ({
   train: { microBatch: 2, localSteps: 2, schedule },
   output: { weights: 'last' },
 });
-/** The runs share the result of the near-duplicate search, but no features. */
+/** The runs share no features. */
 const runWith = async (options: RunOptions): Promise<Run> =>
   runJob(setup, { ...options, workspace: await ownCache(await mkdtemp(path.join(folder, 'workspace-'))) });
 /** The determinism check decodes a block of clips too. */

@@ -1,6 +1,5 @@
 // An isolated cache folder in its freshly set-up state: links to this machine's engine, broker, decoder, examples and
-// downloads, but no blobs, features or stages. Tests therefore neither reuse nor leave training results. The
-// near-duplicate search is shared, because it takes as long as a small job.
+// downloads, but no blobs, features or stages. Tests therefore neither reuse nor leave training results.
 
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises';
@@ -14,7 +13,6 @@ import {
   type PackLevel,
   rowRange,
 } from '@thaw/common/features/pack.ts';
-import { splitCheckFolder } from '@thaw/datasets/near-duplicates/split-check-cache.ts';
 import { cacheDirectory } from '../../services/setup/locations.mjs';
 
 /** Makes the folder and returns its path. */
@@ -22,7 +20,7 @@ export async function ownCache(folder: string): Promise<string> {
   const shared = cacheDirectory(process.env);
   await mkdir(folder, { recursive: true });
   // Link them even if they do not exist yet, so that the first test to download an example shares it with all.
-  const filled = ['examples', 'sources', splitCheckFolder];
+  const filled = ['examples', 'sources'];
   for (const part of filled) await mkdir(path.join(shared, part), { recursive: true });
   for (const part of [...filled, 'engine', 'nats-server', 'ffmpeg']) {
     if (existsSync(path.join(shared, part))) await symlink(path.join(shared, part), path.join(folder, part));

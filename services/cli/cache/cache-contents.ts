@@ -21,7 +21,7 @@ import { digestFolder } from '@thaw/datasets/digests/digest-files.ts';
 import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
 import { maskSummaryFolder } from '@thaw/datasets/formats/annotations/masks/legend/mask-summary.ts';
 import { tarFolder } from '@thaw/datasets/formats/tars/tar-index-cache.ts';
-import { splitCheckFolder } from '@thaw/datasets/near-duplicates/split-check-cache.ts';
+import { textPrintFolder } from '@thaw/datasets/near-duplicates/read-text-prints.ts';
 import { sampleCacheFolder } from '@thaw/trainer/data/sample-cache.ts';
 
 export interface CacheEntry extends EvictableEntry {
@@ -50,7 +50,7 @@ const fileFolders = [
   tarFolder,
   durationFolder,
   maskSummaryFolder,
-  splitCheckFolder,
+  textPrintFolder,
   digestCacheFolder,
   compiledFolder,
 ];

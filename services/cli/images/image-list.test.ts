@@ -14,7 +14,7 @@ test("container images expose Thaw's programs as commands, but not its internal 
   assert.equal(thawImage.commands.get('thaw-coordinator'), 'coordinator');
   assert.equal(thawImage.commands.get('thaw-preprocessor'), 'preprocessor');
   assert.deepEqual(Object.fromEntries(trainerImage.commands), { thaw: 'cli', 'thaw-trainer': 'trainer' });
-  assert.ok(!thawImage.commands.has('thaw-lookalikes'));
+  assert.ok(!thawImage.commands.has('thaw-digests'));
 });
 
 test('the default command (CMD) of each container image is a program installed in that image', () => {

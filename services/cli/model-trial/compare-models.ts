@@ -41,14 +41,16 @@ export async function compareModels(world: World, job: string, options: CompareM
   const { sources: typed, set, folds, samplesMax = defaultComparison(task).samplesMax } = options;
   const candidates = candidatesFor(parsed, { typed, set, cwd: world.cwd });
   const models = candidates.map((candidate) => parseJobFile(text, job, candidate.set).job.spec.model);
-  const { foldOf, available, seen, groups } = await foldsOfJob(world, parsed, { folds, samplesMax }, models);
+  const { foldOf: listed, available, seen, groups } = await foldsOfJob(world, parsed, { folds, samplesMax }, models);
   const warned = new Set<string>();
   const warn = (warning: string): void => {
     if (!warned.has(warning)) writeText(world.stderr, `warning: ${warning}\n`);
     warned.add(warning);
   };
   const measured: MeasuredModel[] = [];
-  for (const candidate of await openCandidates(world, { job, text }, candidates)) {
+  const opened = await openCandidates(world, { job, text }, candidates);
+  const foldOf = await withoutNearDuplicates(world, opened, { ...options, foldOf: listed });
+  for (const candidate of opened) {
     const { source } = candidate;
     const model = await withModelInErrors(source, () =>
       measure(world, candidate, { ...options, foldOf, metric, warn }),
@@ -62,8 +64,26 @@ export async function compareModels(world: World, job: string, options: CompareM
   const words = ['run', job, ...fields.flatMap((field) => ['--set', field])];
   const command = [world.command, ...words.map((word) => (word === '--set' ? word : shellWord(word)))].join(' ');
   const { name } = parsed.job.metadata;
-  const counts = { samples: foldOf.size, available, ...(seen > 0 && { seen }) };
+  const copies = listed.size - foldOf.size;
+  const counts = {
+    samples: foldOf.size,
+    available: available - copies,
+    ...(seen + copies > 0 && { seen: seen + copies }),
+  };
   return { name, task, metric, folds, ...counts, groups, networks, recommended, command };
+}
+
+/** Removes the near-duplicates of any model's training samples from the folds. The features that this computes are cached. */
+async function withoutNearDuplicates(world: World, candidates: readonly OpenedCandidate[], options: TrialOptions) {
+  const foldOf = new Map(options.foldOf);
+  for (const { source, take } of candidates.filter(({ hasFingerprints }) => hasFingerprints)) {
+    const extract = async () => trialFeatures(world, source, await take(), { ...options, foldOf });
+    for (const id of (await withModelInErrors(source, extract)).seen ?? []) foldOf.delete(id);
+    if (new Set(foldOf.values()).size === new Set(options.foldOf.values()).size) continue;
+    const found = `${options.foldOf.size - foldOf.size} of ${options.foldOf.size} samples are near-duplicates of its training samples`;
+    throw new ThawError('DataInvalid', `${source}: ${found}; expected new samples in every fold`);
+  }
+  return foldOf;
 }
 
 function requireMetric({ job: { spec }, where }: ParsedJob): ComparedMetric {

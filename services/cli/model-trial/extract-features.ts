@@ -1,7 +1,7 @@
 // Extracts one model's features for a comparison. Samples are split across as many processes as fit on the machine,
 // each computing like a trainer of the job.
 
-import { splitNames } from '@thaw/common/data/manifest.ts';
+import { columnsOf, splitNames } from '@thaw/common/data/manifest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -46,6 +46,8 @@ export interface ExtractedFeatures {
   readonly samples: readonly ExtractedSample[];
   /** The samples that could not be decoded, each as its id and the reason. */
   readonly bad: readonly string[];
+  /** The ids of the near-duplicates of samples that the model was trained on; absent if there are none. */
+  readonly seen?: readonly string[];
   /** Number of samples that were not in the feature cache. */
   readonly computed: number;
   /** Forward-pass time per sample in the fastest process. */
@@ -63,7 +65,7 @@ export async function extractFeatures(
   prepared: PreparedJob,
   { foldOf, points, processesMax = processLimit(prepared), progress, ending }: ExtractionOptions,
 ): Promise<ExtractedFeatures> {
-  const { graph, weights } = prepared;
+  const { graph, weights, earlierPrints } = prepared;
   // Do not cache earlier layers: their features are large, and most of these models are never trained.
   const { trainers } = prepared.job;
   const job = { ...prepared.job, trainers: { ...trainers, cache: { ...trainers.cache, alsoFor: [] } } };
@@ -96,7 +98,15 @@ export async function extractFeatures(
   const [selected, results] = await withLocalSamples(prepared, positions, async ({ manifest, dataRoot, faultOf }) => {
     for (const { id, ref } of wanted) if (faultOf(ref) !== undefined) bad.add(`${id}: ${faultOf(ref)}`);
     const downloaded = wanted.filter(({ ref }) => faultOf(ref) === undefined);
-    const subject = { job, graph, weights, manifest: writeManifest(manifest), dataRoot, cacheDirectory };
+    const subject = {
+      job,
+      graph,
+      weights,
+      manifest: writeManifest(manifest),
+      dataRoot,
+      cacheDirectory,
+      ...(earlierPrints && { earlierPrints }),
+    };
     return [downloaded, await Promise.all(compute(subject, downloaded)).finally(() => failing.abort())] as const;
   });
   const rows = results.flatMap((result) => result.rows);
@@ -107,12 +117,18 @@ export async function extractFeatures(
     }
     return features ? [{ features, ref, label, fold }] : [];
   });
+  const seen = results.flatMap((result) => result.seen ?? []).map((ref) => sampleIdOf(prepared, ref));
   return {
     samples,
+    ...(seen.length > 0 && { seen }),
     bad: [...bad],
     computed: sumOf(results.map(({ computed }) => computed)),
     sampleSeconds: Math.min(...results.map(({ sampleSeconds }) => sampleSeconds)),
   };
+}
+
+function sampleIdOf({ manifest }: Pick<PreparedJob, 'manifest'>, { set, index }: SampleRef): string {
+  return columnsOf(manifest, set).ids.at(index) as string;
 }
 
 /** Returns how many processes fit in the machine's CPU cores and memory; one on a GPU. */

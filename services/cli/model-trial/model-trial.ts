@@ -11,7 +11,7 @@ import type { ParsedJob } from '@thaw/job/parse.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { locateDataField, withJobLocation } from '@thaw/plan/error-locations.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { seenKeys } from '@thaw/plan/seen-samples.ts';
+import { seenBy } from '@thaw/plan/seen-samples.ts';
 import { downloadReporter } from '@thaw/terminal/command/download-progress.ts';
 import { ensureEngine } from '@thaw/terminal/command/ensure-components.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -57,21 +57,21 @@ export function foldsOfJob(
   const baseDirectory = path.dirname(path.resolve(cwd, parsed.fileName));
   const spec = dataSpecOf(parsed.job.spec);
   const assignFolds = async (): Promise<SelectionFolds> => {
-    const { listed, filesOf } = await findSamples(spec, {
+    const { listed, identify } = await findSamples(spec, {
       baseDirectory,
       cacheDirectory,
       s3,
       fetching: downloadReporter(world),
     });
-    const files = await filesOf();
-    const seenBy = async (some: typeof models) =>
-      seenIn(listed, files, { ...spec, seen: await seenKeys(some, baseDirectory) });
+    const identified = await identify();
+    const wereSeenBy = async (some: typeof models) =>
+      seenIn(identified, { ...spec, seen: await seenBy(some, baseDirectory) });
     const splitting = {
       ...spec,
-      duplicates: duplicatesIn(listed, files, spec),
-      wasSeen: await seenBy([parsed.job.spec.model]),
+      duplicates: duplicatesIn(identified, spec),
+      wasSeen: await wereSeenBy([parsed.job.spec.model]),
     };
-    return selectionFolds(listed, splitting, { ...options, wasSeen: await seenBy(models) });
+    return selectionFolds(listed, splitting, { ...options, wasSeen: await wereSeenBy(models) });
   };
   return withJobLocation(parsed, assignFolds, locateDataField);
 }

@@ -15,8 +15,10 @@ import { prepareFile, requireLocalData } from '../commands/prepare-file.ts';
 import type { Candidate } from './candidates.ts';
 
 export interface OpenedCandidate extends Candidate {
-  /** Returns the job prepared with this model. Call it once. */
+  /** Returns the job prepared with this model. A second call prepares it again. */
   take(): Promise<PreparedJob>;
+  /** Set if the model has the fingerprints of the images or clips that it was trained on. */
+  readonly hasFingerprints?: true;
 }
 
 /** Overrides that reduce a job to one frozen pass without augmentation, over the features that its own head gets. */
@@ -53,8 +55,9 @@ export async function openCandidates(
       requireLocalData(job, prepared, 'models are compared');
       parameters += parametersOf(prepared.graph.layers);
     }
+    const remembers = inMemory[0]?.earlierPrints && ({ hasFingerprints: true } as const);
     if (parameters > inMemoryParametersMax) inMemory.pop();
-    opened.push({ ...candidate, take: async () => inMemory.pop() ?? prepare() });
+    opened.push({ ...candidate, ...remembers, take: async () => inMemory.pop() ?? prepare() });
   }
   return opened;
 }

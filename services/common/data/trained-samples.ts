@@ -1,5 +1,7 @@
 // A model's record of its training samples, as a set of 64-bit keys (ADR 57).
 
+import type { PrintRecord } from './print-record.ts';
+
 export interface TrainedSamples {
   /** The keys of the samples' contents and groups, sorted and distinct. */
   readonly keys: BigUint64Array;
@@ -7,7 +9,12 @@ export interface TrainedSamples {
   readonly groupColumn?: string | undefined;
   /** Identifies the contents and labels of the run's validation set. */
   readonly validationDigest: string;
+  /** The fingerprints of texts, which are stored apart from the model. Trainers take those of images and clips. */
+  readonly prints?: PrintRecord | undefined;
 }
+
+/** The parts of one or more records by which samples are recognized. Its fingerprints can be of any kind. */
+export type SeenSamples = Pick<TrainedSamples, 'keys' | 'prints'>;
 
 /** Returns the sorted, distinct keys of all lists, without 0, which marks an absent key. */
 export function keySet(lists: readonly BigUint64Array[]): BigUint64Array {

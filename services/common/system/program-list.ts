@@ -4,7 +4,6 @@
 export const programSources = {
   cli: '@thaw/cli/main.ts',
   coordinator: '@thaw/coordinator/main.ts',
-  lookalikes: '@thaw/datasets/near-duplicates/main.ts',
   digests: '@thaw/datasets/digests/read-thread.ts',
   trainer: '@thaw/trainer/main.ts',
   comms: '@thaw/trainer/comms/worker.ts',

@@ -26,7 +26,7 @@ import { retainedEpochs } from './stages/epoch-history.ts';
 import { evaluatedModel } from './stages/evaluated-model.ts';
 import { addFeatureWork, noFeatureGain } from './stages/feature-gain.ts';
 import { exceeds, judgeEpoch } from './stages/judge.ts';
-import { emptyValidation, testLeak } from './stages/near-duplicates.ts';
+import { emptyValidation, leftOutIn, testLeak } from './stages/near-duplicates.ts';
 import {
   afterJudgment,
   afterLastStage,
@@ -256,7 +256,11 @@ function onEvaluated(state: JobState, now: number, results: readonly Result[]): 
   const { epochs } = currentStage(state);
   const validation = measured(state, 'validation', results);
   const last = epochs.at(-1) as EpochRecord;
-  const next = withStage(state, { epochs: [...epochs.slice(0, -1), { ...last, validation }] });
+  const nearDuplicates = leftOutIn(evaluatedIn(results));
+  const next = withStage(state, {
+    epochs: [...epochs.slice(0, -1), { ...last, validation }],
+    ...(nearDuplicates > 0 && { nearDuplicates }),
+  });
   return state.plan.retention ? evaluatePreviousTask(next, { isBefore: false }) : onMeasured(next, now);
 }
 
@@ -401,6 +405,7 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
   const crossEntropy = tempered === undefined || plain === undefined ? {} : { crossEntropy: { tempered, plain } };
   const { stage, epoch } = chosenEpoch(state);
   const leak = testLeak(state, evaluatedIn(results));
+  const [fingerprints] = results.flatMap((result) => result.fingerprints ?? []);
   const tested: JobState = {
     ...state,
     test: {
@@ -412,7 +417,7 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
       ...crossEntropy,
       ...(state.plan.prompts && { completions: completionsIn(state.plan, results) }),
     },
-    pending: { ...state.pending, testSums: sums },
+    pending: { ...state.pending, testSums: sums, ...(fingerprints && { fingerprints }) },
   };
   const logged = record(tested, now, { kind: 'tested', test: metrics, epoch, ...leak });
   return state.storesAfterTest ? storeState(logged, 'end of a stage') : exportResult(logged);

@@ -10,22 +10,21 @@ export function duplicateReport(state: JobState, { sets }: DataManifest, isOffic
   if (!pending.testSums || plan.lacksSamples) return null;
   const readable = (set: SplitName): number =>
     sets[set].ids.length - (badSamples.counts[set] ?? 0) + (badSamples.recovered?.[set] ?? 0);
-  // Stages can come from the cache, so the number of samples that they were validated on tells how many are left out.
-  const validated = stages.flatMap(({ stage, epochs }) =>
-    plan.stages[stage]?.sampleLimit ? [] : epochs.flatMap(({ validation }) => validation?.count ?? []),
-  );
-  const validation =
-    isOfficial || validated.length === 0 ? 0 : Math.max(0, readable('validation') - Math.max(...validated));
+  // A stage may validate on a part of the split.
+  const validation = Math.max(0, ...stages.map(({ nearDuplicates = 0 }) => nearDuplicates));
   const { count: test, pairs } = nearDuplicatesIn(pending.testSums);
   return {
     compared: { train: readable('train'), validation: isOfficial ? 0 : readable('validation'), test: readable('test') },
     found: { validation, test },
     ...(!isOfficial && { areLeftOut: true }),
-    listed: pairs.map(({ sample, row, likeness }) => ({
-      set: 'test',
-      id: sets.test.ids.at(sample) as string,
-      other: { set: 'train', id: sets.train.ids.at(row) as string },
-      likeness: Math.round(likeness * 1e4) / 1e4,
-    })),
+    // The samples of an earlier model have no names.
+    listed: pairs
+      .filter(({ row }) => row >= 0)
+      .map(({ sample, row, likeness }) => ({
+        set: 'test',
+        id: sets.test.ids.at(sample) as string,
+        other: { set: 'train', id: sets.train.ids.at(row) as string },
+        likeness: Math.round(likeness * 1e4) / 1e4,
+      })),
   };
 }

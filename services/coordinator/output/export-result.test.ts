@@ -87,11 +87,6 @@ it('the export writes the best weights, the preprocessing and the dataset metada
   const { state } = new JobDriver(aPlan()).gather(2).runToEnd([8, 5]);
   const best = state.stages[0]?.best?.stored?.digest;
   const blobs = await storeOf(context, (digest) => digest === best);
-  const nearDuplicates = {
-    compared: { train: 1, validation: 1, test: 1 },
-    found: { validation: 0, test: 0 },
-    listed: [],
-  };
   const [ofData, questions] = [
     { columns: { label: 'kind' }, testViews: { clips: 1, crops: 3 } } as const,
     [{ text: 'Hi', tokens: [7] }],
@@ -102,10 +97,7 @@ it('the export writes the best weights, the preprocessing and the dataset metada
     labelForm: 'csv',
     questions,
   };
-  const { read } = await exported(context, state, prepared, {
-    blobs,
-    duplicateSearch: { found: async () => nearDuplicates },
-  });
+  const { read } = await exported(context, state, prepared, { blobs });
   const report = await read('report');
   const weights = new Map(plain.weights).set('head/output/bias', { shape: [2], data: Float32Array.of(1, 2) });
   assert.deepEqual(report, {
@@ -115,7 +107,6 @@ it('the export writes the best weights, the preprocessing and the dataset metada
     modelDigest: plain.modelDigest,
     seed: 7,
     labelForm: 'csv',
-    nearDuplicates,
     ...ofData,
   });
   assert.deepEqual(report.test.perClass[0].samples, { train: 3, validation: 1, test: 1 });

@@ -10,7 +10,6 @@ import { withSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import { slotPrefix } from '@thaw/common/tensors/state-names.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { csvText } from '@thaw/common/text/csv-text.ts';
-import type { Search } from '@thaw/datasets/near-duplicates/background-search.ts';
 import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/graph/adapters/merge-adapters.ts';
 import { withoutPackedAttention } from '@thaw/graph/packed-attention.ts';
@@ -62,8 +61,6 @@ export interface ExportOptions {
   readonly prepared: PreparedJob;
   readonly blobs: BlobStore;
   readonly clock: Pick<Clock, 'wall'>;
-  /** The near-duplicate search, if enabled. */
-  readonly duplicateSearch?: Pick<Search, 'found'>;
 }
 
 function missingSamples({ missing }: PreparedJob): Pick<Report, 'missingSamples'> {
@@ -114,13 +111,11 @@ function asTrained(prepared: PreparedJob, state: JobState): PreparedJob {
 }
 
 async function writeResult(state: JobState, trained: Weights, options: ExportOptions) {
-  const { out, prepared, blobs, clock, duplicateSearch } = options;
+  const { out, prepared, blobs, clock } = options;
   const startedAt = clock.wall();
   const weights = foldStandardization(prepared.graph, mergeAdapters(prepared.graph, trained));
   const { data } = prepared.job;
-  const nearDuplicates = data.nearDuplicates
-    ? duplicateReport(state, prepared.manifest, data.split.isOfficial)
-    : await duplicateSearch?.found();
+  const nearDuplicates = data.nearDuplicates && duplicateReport(state, prepared.manifest, data.split.isOfficial);
   const facts = {
     weightsDigest: weightsDigest(weights),
     dataDigest: prepared.manifest.digest,
@@ -165,6 +160,9 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   await writeThresholds(files.thresholds, state, manifest.classes);
   const trainedSamples = prepared.trainedSamples ?? (await readTrainedSamples(files.savedSamples));
   if (trainedSamples) await writeTrainedSamples(files.trainedSamples, trainedSamples);
+  const { fingerprints } = state.pending;
+  if (fingerprints)
+    await writeFileAtomic(files.fingerprints, await blobs.read(fingerprints), 'writing the fingerprints');
   await writeQuestions(files.questions, prepared);
   if (report.serving?.isServed) await saveTrainedTensors(out, await blobs.read(chosenWeights(state).stored.digest));
   await writeFileAtomic(

@@ -6,7 +6,8 @@ import path from 'node:path';
 import { textColumn } from '@thaw/common/data/columns.ts';
 import { type DataManifest, type SampleColumns, splitNames } from '@thaw/common/data/manifest.ts';
 import { manifestPrefix, readManifest } from '@thaw/common/data/manifest-file.ts';
-import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
+import { encodePrints } from '@thaw/common/data/print-record.ts';
+import { writeAtomicWith, writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { cutFolder } from '@thaw/datasets/chunking/chunk-cache.ts';
 import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -46,6 +47,8 @@ export async function saveDataset(out: string, prepared: PreparedJob, isNew = fa
   const saved = { version: savedDatasetVersion, ...datasetOf(prepared) };
   if (before && before.remote?.root === saved.remote?.root) return;
   if (prepared.trainedSamples) await writeTrainedSamples(resultFiles(out).savedSamples, prepared.trainedSamples);
+  const { prints } = prepared.trainedSamples ?? {};
+  if (prints) await writeFileAtomic(resultFiles(out).fingerprints, encodePrints(prints), 'saving the fingerprints');
   await writeJsonAtomic(factsFile(out), saved, 'saving the dataset summary in the output folder');
   const extracted = extractedFile(prepared.manifest);
   if (extracted === null) return;

@@ -96,7 +96,8 @@ export async function prepareStored(
     ...(model.source.digest !== saved.modelDigest && ({ isModelUnverified: true } as const)),
     ...(lacksSamples && { lacksSamples }),
   };
-  return { ...prepared, modelDigest: saved.modelDigest, plan, unavailable };
+  const { earlierPrints } = current ?? {};
+  return { ...prepared, modelDigest: saved.modelDigest, plan, unavailable, ...(earlierPrints && { earlierPrints }) };
 }
 
 /** The errors with which a valid job file is rejected for another dataset or model than its own. */

@@ -126,9 +126,11 @@ export async function loadCheckpoint(
   blobs: BlobStore,
 ): Promise<LoadedCheckpoint> {
   const found = await findCheckpoint(blobs, before);
-  const { job, graph, previousGraph, manifest, weights, served } = plan.artifacts;
+  const { job, graph, previousGraph, manifest, weights, served, earlierPrints } = plan.artifacts;
   const points = found.restorePoints.flatMap(({ digest, states }) => [digest, ...states]);
-  const artifacts = [job, graph, manifest, previousGraph, served, ...weights].filter((digest) => digest !== undefined);
+  const artifacts = [job, graph, manifest, previousGraph, served, earlierPrints, ...weights].filter(
+    (digest) => digest !== undefined,
+  );
   await blobs.removeOthers(new Set([...artifacts, ...points]));
   return found;
 }

@@ -2,6 +2,7 @@
 
 import { PieceList } from '@thaw/common/data/columns.ts';
 import { timeRangeOf } from '@thaw/common/data/manifest.ts';
+import type { TrainedSamples } from '@thaw/common/data/trained-samples.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
@@ -9,7 +10,7 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import { chunksIn } from '@thaw/datasets/chunking/chunk-videos.ts';
 import { eosTokenFor } from '@thaw/datasets/eos-token.ts';
 import { modelOutput } from '@thaw/graph/model-output.ts';
-import { readTrainedSamples } from '@thaw/results/trained-samples.ts';
+import { readFingerprints, readTrainedSamples } from '@thaw/results/trained-samples.ts';
 import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
 import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { labelRulesOf, modalityOf, nounOf } from '@thaw/tasks/tasks.ts';
@@ -51,9 +52,9 @@ export async function evaluateData(
   options: EvaluateOptions,
 ): Promise<void> {
   const { world } = context;
-  const result = await openModelAt(context, out);
+  const result = await openModelAt(context, out, { needsFingerprints: !options.includeSeen });
   const { trainedSamplesFile: record } = result;
-  const trained = record === undefined || options.includeSeen ? undefined : await readTrainedSamples(record);
+  const trained = record === undefined || options.includeSeen ? undefined : await readRecord(record);
   const {
     split,
     leftOut,
@@ -76,11 +77,15 @@ export async function evaluateData(
   context.downloads.expect(files);
   await watchVideoLengths(context, files, result);
   const needsTokenizing = labelRulesOf(result.task).textLayout !== undefined;
-  const scored = await (needsTokenizing ? evaluateTexts : evaluate)(context, { ...work, samples: listed });
+  const samples = { ...listed, ...(!needsTokenizing && trained?.prints && { trainedPrints: trained.prints }) };
+  const scored = await (needsTokenizing ? evaluateTexts : evaluate)(context, { ...work, samples });
   const absent = missing.map((id) => ({ id, reason: 'the file does not exist' }));
-  const evaluation = { ...scored, ...(leftOut && { leftOut }), badSamples: [...scored.badSamples, ...absent] };
+  const counts = (leftOut || scored.leftOut) && { ...scored.leftOut, seen: 0, newClasses: 0, ...leftOut };
+  const evaluation = { ...scored, ...(counts && { leftOut: counts }), badSamples: [...scored.badSamples, ...absent] };
   for (const sample of evaluation.badSamples) writeText(world.stderr, `${badSampleText(sample)}\n`);
   if (evaluation.count === 0) {
+    if (scored.leftOut)
+      throw (await import('../inputs/unseen-samples.ts')).allSeenError(data, listed.ids.length + (leftOut?.seen ?? 0));
     throw new ThawError('DataInvalid', `DATA: none of ${listed.ids.length} samples can be decoded`);
   }
   requireFewLostSamples(listed, scored.badSamples, result);
@@ -90,6 +95,11 @@ export async function evaluateData(
     world.stdout,
     options.json ? `${JSON.stringify(json, null, 2)}\n` : evaluationText(evaluation, nounOf(task), testViews),
   );
+}
+
+async function readRecord(file: string): Promise<TrainedSamples | undefined> {
+  const record = await readTrainedSamples(file);
+  return record && { ...record, prints: await readFingerprints(file) };
 }
 
 interface EvaluationInput {
@@ -140,7 +150,11 @@ async function evaluate(
     const evaluated = await withInference(
       { ...model, isExact: true, lend: downloads.lend },
       env,
-      (inference) => inference.evaluate({ ...rows, confidenceThreshold: result.confidenceThreshold }, notify),
+      (inference) =>
+        inference.evaluate(
+          { ...rows, confidenceThreshold: result.confidenceThreshold, trainedPrints: samples.trainedPrints },
+          notify,
+        ),
       ending,
     );
     const described = badSamples.sort(byId).map((sample) => withBadWindows(sample, badWindows));

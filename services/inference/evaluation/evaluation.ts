@@ -8,6 +8,7 @@ import { metricText, namedMetricsIn, operatingPointText } from '@thaw/results/me
 import { classifierTest, type TestReport } from '@thaw/results/report.ts';
 import { definedTest } from '@thaw/results/undefined-metrics.ts';
 import { sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
+import { nearDuplicatesIn } from '@thaw/tasks/evaluation/near-duplicates.ts';
 import type { ClassDetails, MetricTable } from '@thaw/tasks/evaluation/test-details.ts';
 import { type TestViews, testViewsText } from '@thaw/tasks/modalities/test-views.ts';
 import { withUndefinedAsNaN } from '@thaw/tasks/objectives/classification/undefined-metrics.ts';
@@ -72,11 +73,13 @@ export function evaluationOf(
 ): Evaluation {
   const { evaluation } = objectiveOf(task);
   const sums = sumEvaluated([evaluated]);
+  const { count: nearDuplicates } = nearDuplicatesIn(sums);
   const model = { ...modelOutput(graph), thresholds, confidenceThreshold };
   return {
     ...evaluation.metrics(sums, model),
     ...evaluation.details(sums, { ...model, names, ids, ...(regions && { regions }) }),
     badSamples,
+    ...(nearDuplicates > 0 && { leftOut: { seen: 0, newClasses: 0, nearDuplicates } }),
   };
 }
 
@@ -101,9 +104,10 @@ export function evaluationText(evaluation: Evaluation, noun = 'sample', views?: 
 }
 
 function leftOutTexts({ leftOut }: Evaluation, noun: string): string[] {
-  const { seen = 0, newClasses = 0 } = leftOut ?? {};
+  const { seen = 0, newClasses = 0, nearDuplicates = 0 } = leftOut ?? {};
   return [
     ...(seen > 0 ? [`${plural(seen, noun)} seen in training, by content or group`] : []),
+    ...(nearDuplicates > 0 ? [`${plural(nearDuplicates, 'near-duplicate')} of training ${noun}s`] : []),
     ...(newClasses > 0 ? [`${plural(newClasses, noun)} of classes that the model does not know`] : []),
   ];
 }

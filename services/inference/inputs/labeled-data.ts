@@ -54,9 +54,16 @@ export interface DataOptions extends WithDownloadListener, ListingResources {
 
 const namesShownMax = 8;
 
+interface LeftOut {
+  readonly seen: number;
+  readonly newClasses: number;
+  /** Images and clips that turn out to be near-duplicates of training samples when they are decoded; absent if none does. */
+  readonly nearDuplicates?: number;
+}
+
 export interface LabeledData extends LabeledSamples, SampleChoice {
   /** The number of samples that are left out, if any: those that the model has seen, and those of new classes. */
-  readonly leftOut?: { readonly seen: number; readonly newClasses: number };
+  readonly leftOut?: LeftOut;
   /** Set where the samples are parts of one text. */
   readonly areParts?: true;
   /** The number of listed samples that are missing or invalid, and the classes of the missing ones; absent if none is. */

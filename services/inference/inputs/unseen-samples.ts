@@ -1,4 +1,4 @@
-// Leaves the samples that a model was trained on, and those of their groups, out of `thaw evaluate`.
+// Leaves the samples that a model was trained on, their groups and similar texts out of `thaw evaluate`.
 
 import type { Column } from '@thaw/common/data/columns.ts';
 import type { TrainedSamples } from '@thaw/common/data/trained-samples.ts';
@@ -7,6 +7,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { digestUpTo } from '@thaw/datasets/digests/digest-files.ts';
 import { readDistinctFiles } from '@thaw/datasets/index-dataset.ts';
+import { type ReadRemoteText, readTextPrints } from '@thaw/datasets/near-duplicates/read-text-prints.ts';
 import { stampedObjects } from '@thaw/datasets/remote/bucket-source.ts';
 import { type IdentifiedSamples, seenSamples } from '@thaw/datasets/sample-keys.ts';
 import type { SampleList } from '@thaw/datasets/sample-list.ts';
@@ -30,11 +31,24 @@ export async function unseenSamples(
   const { trained, location, listed, reading } = options;
   const groups = await groupsInColumn(options);
   const samples = given.map((sample) => ({ ...sample, group: groups.get(sample.id) ?? sample.group ?? '' }));
-  const seen = seenSamples({ listed, samples, files: await identitiesOf(given, options) }, trained.keys, reading.of);
+  const textPrints = reading.of.canBeInline && trained.prints ? await textPrintsOf(given) : undefined;
+  const files = await identitiesOf(given, options);
+  const seen = seenSamples({ listed, samples, files, textPrints }, trained, reading.of);
   const unseen = given.filter((_, index) => !seen[index]);
   if (unseen.length > 0 || given.length === 0) return unseen;
-  const found = `the model was trained on all ${plural(given.length, 'sample')} or on their groups`;
-  throw new ThawError('DataInvalid', `DATA: ${location}: ${found}; expected new samples, or --include-seen`);
+  throw allSeenError(location, given.length);
+}
+
+export function allSeenError(location: string, samples: number): ThawError {
+  const found = `the model was trained on all ${plural(samples, 'sample')}, on their near-duplicates or on their groups`;
+  return new ThawError('DataInvalid', `DATA: ${location}: ${found}; expected new samples, or --include-seen`);
+}
+
+async function textPrintsOf(samples: readonly ListedPiece[]): Promise<Uint32Array> {
+  const texts = samples.map(({ file, piece }) => ({ file, ...piece }));
+  const readRemote: ReadRemoteText = ({ file, offset, bytes = 0 }) =>
+    offset === undefined ? storageOf(file).read(file) : storageOf(file).withRanges(file, (read) => read(offset, bytes));
+  return (await readTextPrints(texts, texts.some(({ file }) => isMountedPath(file)) ? readRemote : undefined)).prints;
 }
 
 /** Reads the job's group column by sample ID. Another dataset need not have that column. */

@@ -27,7 +27,11 @@ const weightFormats = [
 ] as const;
 
 /** Opens the output folder at a path or an s3:// address. Throws as openTrainedModel() does, or the errors of a bucket. */
-export async function openModelAt(context: InferenceContext, out: string): Promise<TrainedModel> {
+export async function openModelAt(
+  context: InferenceContext,
+  out: string,
+  { needsFingerprints = false } = {},
+): Promise<TrainedModel> {
   const { world, scratch } = context;
   if (!isBucketAddress(out)) return openTrainedModel(path.resolve(world.cwd, out), world);
   if (!(await isOutputInBucket(context, out))) {
@@ -36,7 +40,9 @@ export async function openModelAt(context: InferenceContext, out: string): Promi
   }
   const folder = path.join(scratch, 'trained-model');
   await makeFolder(resultFiles(folder).modelFolder).catch(failStorage(folder, `downloading ${out}`));
-  for (const name of [...settingFiles, ...(await weightFiles(context, out))]) {
+  await makeFolder(path.dirname(resultFiles(folder).fingerprints)).catch(failStorage(folder, `downloading ${out}`));
+  const optional = needsFingerprints ? [files.fingerprints] : [];
+  for (const name of [...settingFiles, ...optional, ...(await weightFiles(context, out))]) {
     const object = await objectAt(context, out, name);
     if (object) await copyObject(object, path.join(folder, name));
   }

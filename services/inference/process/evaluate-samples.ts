@@ -18,6 +18,8 @@ import { type LabeledData, labelsOf } from '@thaw/trainer/data/labels.ts';
 import { downloadRequester, lend, type RequestDownloads, type SampleLease } from '@thaw/trainer/data/lease-channel.ts';
 import { gpuLoader } from '@thaw/trainer/data/loader-pool.ts';
 import { createRowSource, type RowSourceOptions } from '@thaw/trainer/data/row-source.ts';
+import { type DuplicateCheck, SampleMatcher, scoredVideos } from '@thaw/trainer/duplicates/sample-matcher.ts';
+import { type PrintWork, SamplePrints } from '@thaw/trainer/duplicates/sample-prints.ts';
 import { evaluateParts } from '@thaw/trainer/train/step/evaluation.ts';
 import { borrowFile } from './borrowed-files.ts';
 import type { LabeledSamples, Notice } from './messages.ts';
@@ -40,13 +42,10 @@ export async function evaluateSamples(
   options: EvaluateOptions,
 ): Promise<Evaluated__Output> {
   const manifest = manifestOf(samples);
+  const { confidenceThreshold, trainedPrints } = samples;
   const all = samples.ids.map((_, index) => index);
   if (!models.hasVariableSize)
-    return evaluate(
-      models.usual,
-      { manifest, indices: all, confidenceThreshold: samples.confidenceThreshold },
-      options,
-    );
+    return evaluate(models.usual, { manifest, indices: all, confidenceThreshold, trainedPrints }, options);
   const indicesByModel = new Map<SizedModel, number[]>();
   let [truncated, maxTokensRead] = [0, 0];
   for (const index of all) {
@@ -68,7 +67,7 @@ export async function evaluateSamples(
   return { parts: evaluated.flatMap(({ parts }) => parts), counts: counts.counts };
 }
 
-interface Chosen extends Pick<LabeledSamples, 'confidenceThreshold'> {
+interface Chosen extends Pick<LabeledSamples, 'confidenceThreshold' | 'trainedPrints'> {
   readonly manifest: DataManifest;
   /** The samples' indices in the test set. */
   readonly indices: readonly number[];
@@ -76,7 +75,7 @@ interface Chosen extends Pick<LabeledSamples, 'confidenceThreshold'> {
 
 async function evaluate(
   { program: programOf, reader, blockSize }: SizedModel,
-  { manifest, indices, confidenceThreshold }: Chosen,
+  { manifest, indices, confidenceThreshold, trainedPrints }: Chosen,
   { notify, job, views, gpus = 0 }: EvaluateOptions,
 ): Promise<Evaluated__Output> {
   const program = programOf();
@@ -109,12 +108,14 @@ async function evaluate(
     notify({ kind: 'progress', phase, done: Math.min(board.get('done'), total), total });
   };
   const windowing = modalityOf(job.task).windows?.(job.model.preprocessing);
+  const prints = trainedPrints && new SamplePrints({ context: { job, manifest }, blockSize });
+  const loadBlock = reportingWindows(rows.loadBlock, manifest, notify);
   const source = programSource({
     program,
     memoryBytes: featureBytesMax,
     blockSize,
     ...rows,
-    loadBlock: reportingWindows(rows.loadBlock, manifest, notify),
+    loadBlock: prints?.observing(loadBlock) ?? loadBlock,
     board,
     checkCanceled,
   });
@@ -123,14 +124,17 @@ async function evaluate(
     rows.map((row) => indices[row] as number),
   );
   const parts = new Map(indexBatches.entries());
+  const duplicates = prints && duplicateCheck(new SampleMatcher(prints, trainedPrints), rows.loadBlock);
+  const { videos } = manifest.sets.test;
   return evaluateParts({
     set: 'test',
+    duplicates,
     parts,
     samples: manifest.sets.test.ids.length,
     labels: (refs) => labelsOf({ manifest, job }, refs),
     temperatures: [],
     confidenceThreshold,
-    videos: manifest.sets.test.videos,
+    videos: await scoredVideos({ set: 'test', parts, videos, duplicates }),
     views,
     blockSize,
     program,
@@ -138,6 +142,11 @@ async function evaluate(
     board,
     checkCanceled,
   });
+}
+
+function duplicateCheck(matcher: SampleMatcher, loadBlock: LoadBlock): DuplicateCheck {
+  const work: PrintWork = { loadBlock, wait: (pending) => pending };
+  return { leavesOut: true, prepare: async () => undefined, matches: (samples) => matcher.matches(samples, work) };
 }
 
 /** Passes the files that the parent lends on to the loader; undefined if all samples are on this machine. */

@@ -3,6 +3,7 @@
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
+import { decodePrints } from '@thaw/common/data/print-record.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
@@ -12,8 +13,12 @@ import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { stageGraph, stageParts } from '@thaw/graph/stages/stage-parts.ts';
 import { storesFeatures } from '@thaw/graph/stored-features.ts';
 import { noFeatureCounts, samplesComputed } from '@thaw/trainer/cache/feature-counts.ts';
+import type { SampleRef } from '@thaw/trainer/cache/level.ts';
 import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
+import { cachedPrints } from '@thaw/trainer/duplicates/near-duplicates.ts';
+import { SampleMatcher } from '@thaw/trainer/duplicates/sample-matcher.ts';
+import type { PrintWork } from '@thaw/trainer/duplicates/sample-prints.ts';
 import type { EngineModel } from '@thaw/trainer/engine/engine.ts';
 import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
 import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
@@ -31,7 +36,7 @@ export async function frozenFeatures(
   subject: FeatureSubject,
   notify: (notice: Notice) => void,
 ): Promise<FrozenFeatures> {
-  const { job, refs, points, cacheDirectory } = subject;
+  const { job, refs, points, cacheDirectory, earlierPrints } = subject;
   const [stage] = job.stages;
   invariant(stage !== undefined, 'a job has a stage');
   const graph = stageGraph(subject.graph, stage);
@@ -57,7 +62,9 @@ export async function frozenFeatures(
     notify({ kind: 'progress', phase: 'features', done, total: refs.length });
     await turn();
   };
-  const factory = stageFeatures({ ...loaded, model, context, engineClass, store, counts, board, log });
+  const prints = earlierPrints && cachedPrints({ context, store, reader: loaded.reader, engineClass });
+  const observed = prints && { loadBlock: prints.observing(loaded.loadBlock), jobLevel: prints.level };
+  const factory = stageFeatures({ ...loaded, ...observed, model, context, engineClass, store, counts, board, log });
   const callbacks = { checkCanceled, onFull: () => undefined };
   const position = { index: 0, stages: [stage], cuts: widestCuts(subject.graph, [stage]) };
   const source = job.model.search
@@ -81,7 +88,20 @@ export async function frozenFeatures(
   }
   // The minimum is least affected by other load on the machine.
   const sampleSeconds = blockSeconds.reduce((a, b) => Math.min(a, b)) / blockSize;
-  return { rows, computed: samplesComputed(counts), sampleSeconds };
+  const seen =
+    prints && (await seenAmong(refs, new SampleMatcher(prints, decodePrints(earlierPrints, job.model.source)), loaded));
+  return { rows, computed: samplesComputed(counts), sampleSeconds, ...(seen && { seen }) };
+}
+
+async function seenAmong(
+  refs: readonly SampleRef[],
+  matcher: SampleMatcher,
+  { loadBlock }: Pick<PrintWork, 'loadBlock'>,
+) {
+  const work: PrintWork = { loadBlock, wait: (pending) => pending };
+  await matcher.prepare(refs, work);
+  const matches = await matcher.matches(refs, work);
+  return refs.filter((_, i) => matches[i]);
 }
 
 type Timer = <T>(compute: () => T) => T;

@@ -3,6 +3,7 @@
 // contain typed arrays and maps.
 
 import type { ChunkedVideo, TimeRange } from '@thaw/common/data/manifest.ts';
+import type { PrintRecord } from '@thaw/common/data/print-record.ts';
 import type { FileRange } from '@thaw/common/data/sample-file.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import type { PackOrigin } from '@thaw/common/features/pack.ts';
@@ -149,6 +150,8 @@ export interface LabeledSamples {
   readonly videos?: readonly ChunkedVideo[];
   /** The confidence threshold at which a detector is evaluated. */
   readonly confidenceThreshold?: number | undefined;
+  /** The fingerprints of the model's training samples, whose near-duplicates are left out. */
+  readonly trainedPrints?: PrintRecord | undefined;
 }
 
 export interface TextRequest extends SamplingParams {
@@ -288,9 +291,13 @@ export interface FeatureSubject extends TimedJob {
   readonly points?: readonly ImagePoint[] | undefined;
   readonly refs: readonly SampleRef[];
   readonly cacheDirectory: string;
+  /** The encoded fingerprints of the samples that the model was trained on. */
+  readonly earlierPrints?: Uint8Array | undefined;
 }
 
 export interface FrozenFeatures {
+  /** With `earlierPrints`: the requested samples that are near-duplicates of those. */
+  readonly seen?: readonly SampleRef[];
   /** Each requested sample's features; null for an unreadable sample. */
   readonly rows: readonly (Float32Array | null)[];
   /** How many samples were not in the cache. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import { pixelPrint, printBytesOf } from './pixel-print.ts';
+import { pixelPrint, printBytesOf } from '@thaw/tasks/evaluation/pixel-print.ts';
 import { PrintIndex } from './print-index.ts';
 
 const [frames, side] = [8, 24];

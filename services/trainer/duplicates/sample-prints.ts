@@ -1,22 +1,22 @@
 // Keeps the fingerprints of a job's samples (ADR 55). A fingerprint is taken when a sample is decoded anyway, and is cached
 // as a level. A missing one is computed before it is needed, so results do not depend on the cache or on the trainers.
 
-import { plainView } from '@thaw/common/data/epoch-order.ts';
-import type { SplitName } from '@thaw/common/data/manifest.ts';
+import type { SetName } from '@thaw/common/data/manifest.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { type PixelShape, pixelPrint, printBytesOf } from '@thaw/tasks/evaluation/pixel-print.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { FeatureStore } from '../cache/feature-store.ts';
 import { followingMax, type InputBlock, type LoadBlock } from '../cache/input-level.ts';
 import { isCopyRef, type Level, type SampleRef, takesAugmentation } from '../cache/level.ts';
-import type { JobContext } from '../train/stage/job-context.ts';
-import { type PixelShape, pixelPrint, printBytesOf } from './pixel-print.ts';
+import type { LabeledData } from '../data/labels.ts';
+import { type PrintRows, printRows } from './print-rows.ts';
 
 export interface PrintOptions {
-  readonly context: Pick<JobContext, 'job' | 'graph' | 'manifest'>;
-  readonly store: FeatureStore;
-  /** Identifies the fingerprints' rules and the decoded pixels. */
-  readonly key: string;
+  readonly context: Pick<LabeledData, 'job' | 'manifest'>;
+  readonly blockSize: number;
+  readonly isAugmented?: boolean;
+  /** The feature cache, and a key that identifies the fingerprints' rules and the decoded pixels. */
+  readonly cache?: { readonly store: FeatureStore; readonly key: string };
 }
 
 export interface PrintWork {
@@ -26,7 +26,16 @@ export interface PrintWork {
   readonly wait: <T>(work: Promise<T>, reason: 'cache' | 'samples') => Promise<T>;
 }
 
-export type Sample = Pick<SampleRef, 'set' | 'index'>;
+export interface PrintRow {
+  readonly set: SetName;
+  readonly row: number;
+}
+
+interface SplitPrints {
+  readonly rows: PrintRows;
+  readonly prints: Int8Array;
+  readonly isKnown: Uint8Array;
+}
 
 const readRowsMax = 4096;
 /** Clips that are decoded at the same time share ffmpeg runs. */
@@ -36,13 +45,13 @@ export class SamplePrints {
   readonly level: Level;
   readonly #options: PrintOptions;
   readonly #shape: PixelShape;
-  readonly #splits = new Map<string, { readonly prints: Int8Array; readonly isKnown: Uint8Array }>();
+  readonly #splits = new Map<SetName, SplitPrints>();
 
   constructor(options: PrintOptions) {
     const { task, model } = options.context.job;
     this.#options = options;
     this.#shape = modalityOf(task).inputShape(model.preprocessing);
-    this.level = { key: options.key, name: 'fingerprints', rowBytes: printBytesOf(this.#shape) };
+    this.level = { key: options.cache?.key ?? '', name: 'fingerprints', rowBytes: printBytesOf(this.#shape) };
   }
 
   /** Wraps the decoder, to take the fingerprint of every unaugmented sample that it reads. */
@@ -54,30 +63,41 @@ export class SamplePrints {
     };
   }
 
-  /** All fingerprints of a split. That of a sample that is unreadable, or not loaded yet, has only zeros. */
-  ofSplit(set: SplitName): Int8Array {
-    return this.#split(set).prints;
+  /** The rows of a split, and their fingerprints. That of a sample that is unreadable, or not loaded yet, has only zeros. */
+  ofSplit(set: SetName): SplitPrints {
+    const known = this.#splits.get(set);
+    if (known) return known;
+    const { job, manifest } = this.#options.context;
+    const rows = printRows(manifest, set, modalityOf(job.task).windows?.(job.model.preprocessing));
+    const split = {
+      rows,
+      prints: new Int8Array(rows.count * this.level.rowBytes),
+      isKnown: new Uint8Array(rows.count),
+    };
+    this.#splits.set(set, split);
+    return split;
   }
 
-  of({ set, index }: Sample): Int8Array {
-    return this.#split(set).prints.subarray(index * this.level.rowBytes, (index + 1) * this.level.rowBytes);
+  of({ set, row }: PrintRow): Int8Array {
+    return this.ofSplit(set).prints.subarray(row * this.level.rowBytes, (row + 1) * this.level.rowBytes);
   }
 
   /** Takes the fingerprints that the cache has. */
-  async read(samples: readonly Sample[], { wait }: PrintWork): Promise<void> {
-    const [{ store }, unknown] = [this.#options, this.#unknown(samples)];
-    if (unknown.length > 0) await wait(this.#discover(), 'cache');
+  async read(rows: readonly PrintRow[], { wait }: PrintWork): Promise<void> {
+    const [store, unknown] = [this.#options.cache?.store, this.#unknown(rows)];
+    if (!store || unknown.length === 0) return;
+    await wait(this.#discover(store), 'cache');
     const refs = store.inReadingOrder(this.level, unknown);
     while (refs.length > 0) {
       const batch = refs.splice(0, readRowsMax);
-      for (const [i, row] of (await wait(store.read(this.level, batch), 'cache')).entries())
-        if (row && row !== 'bad') this.#keep(batch[i] as SampleRef, row);
+      for (const [i, print] of (await wait(store.read(this.level, batch), 'cache')).entries())
+        if (print && print !== 'bad') this.#keep(this.#rowOf(batch[i] as SampleRef) as PrintRow, print);
     }
   }
 
   /** Decodes the samples whose fingerprints are still unknown. */
-  async compute(samples: readonly Sample[], { loadBlock, wait }: PrintWork): Promise<void> {
-    const [refs, blockSize] = [this.#unknown(samples), blockSizeOf(this.#options.context.graph)];
+  async compute(rows: readonly PrintRow[], { loadBlock, wait }: PrintWork): Promise<void> {
+    const [refs, { blockSize }] = [this.#unknown(rows), this.#options];
     const blocks = Math.ceil(decodedRowsMin / blockSize);
     const load = async (start: number): Promise<void> => {
       const [block, end] = [refs.slice(start, start + blockSize), start + blockSize];
@@ -88,26 +108,28 @@ export class SamplePrints {
   }
 
   /** Reserves the shared store for the samples of the extraction pass. */
-  async beginSharing(samples: readonly Sample[], { wait }: PrintWork): Promise<void> {
-    await wait(this.#discover(), 'cache');
-    await wait(this.#options.store.reserveShared({ level: this.level, refs: samples.map(printRef) }), 'cache');
+  async beginSharing(rows: readonly PrintRow[], { wait }: PrintWork): Promise<void> {
+    const store = this.#options.cache?.store;
+    if (!store) return;
+    await wait(this.#discover(store), 'cache');
+    await wait(store.reserveShared({ level: this.level, refs: rows.map((row) => this.#refOf(row)) }), 'cache');
   }
 
-  unshared(samples: readonly Sample[]): SampleRef[] {
-    return samples.map(printRef).filter((ref) => this.#options.store.isSharable(this.level, ref));
+  unshared(rows: readonly PrintRow[]): PrintRow[] {
+    return rows.filter((row) => this.#options.cache?.store.isSharable(this.level, this.#refOf(row)));
   }
 
   /** Adds fingerprints to the shared store, which has them after its next flush. */
-  async share(samples: readonly Sample[], work: PrintWork): Promise<void> {
-    const unshared = this.unshared(samples);
+  async share(rows: readonly PrintRow[], work: PrintWork): Promise<void> {
+    const unshared = this.unshared(rows);
     await this.read(unshared, work);
     await this.compute(unshared, work);
-    for (const ref of unshared) if (this.#isKnown(ref)) this.#write(ref);
+    for (const row of unshared) if (this.#isKnown(row)) this.#write(row);
   }
 
   /** Fingerprints need no model, so those of any writer are trusted. */
-  async #discover(): Promise<void> {
-    for (const tier of this.#options.store.tiers) {
+  async #discover(store: FeatureStore): Promise<void> {
+    for (const tier of store.tiers) {
       await tier.scan(this.level);
       const index = tier.indexOf(this.level);
       for (const check of index.unverified) index.settle(check, true);
@@ -115,43 +137,39 @@ export class SamplePrints {
   }
 
   #observe(refs: readonly SampleRef[], { input, present }: InputBlock): void {
-    const isAugmented = this.#options.context.job.data.augment.length > 0;
     const sampleBytes = this.#shape.reduce((product, length) => product * length, 1);
-    for (const [row, ref] of refs.entries()) {
-      const isPlain = !isCopyRef(ref) && !ref.framing && !(isAugmented && takesAugmentation(ref));
-      if (!present[row] || !isPlain || ref.set === 'retention' || this.#isKnown(ref)) continue;
-      this.#keep(ref, pixelPrint(input.subarray(row * sampleBytes, (row + 1) * sampleBytes), this.#shape));
-      this.#write(printRef(ref));
+    for (const [i, ref] of refs.entries()) {
+      const isPlain = !isCopyRef(ref) && !ref.framing && !(this.#options.isAugmented && takesAugmentation(ref));
+      const row = present[i] && isPlain && ref.set !== 'retention' && this.#rowOf(ref);
+      if (!row || this.#isKnown(row)) continue;
+      this.#keep(row, pixelPrint(input.subarray(i * sampleBytes, (i + 1) * sampleBytes), this.#shape));
+      this.#write(row);
     }
   }
 
-  #keep(sample: Sample, print: Int8Array | Uint8Array): void {
-    this.of(sample).set(print);
-    this.#split(sample.set).isKnown[sample.index] = 1;
+  #keep(row: PrintRow, print: Int8Array | Uint8Array): void {
+    this.of(row).set(print);
+    this.ofSplit(row.set).isKnown[row.row] = 1;
   }
 
-  #write(ref: SampleRef): void {
-    this.#options.store.write(this.level, [[ref, viewBytes(this.of(ref))]]);
+  #write(row: PrintRow): void {
+    this.#options.cache?.store.write(this.level, [[this.#refOf(row), viewBytes(this.of(row))]]);
   }
 
-  #unknown(samples: readonly Sample[]): SampleRef[] {
-    return samples.filter((sample) => !this.#isKnown(sample)).map(printRef);
+  #unknown(rows: readonly PrintRow[]): SampleRef[] {
+    return rows.filter((row) => !this.#isKnown(row)).map((row) => this.#refOf(row));
   }
 
-  #isKnown({ set, index }: Sample): boolean {
-    return this.#split(set).isKnown[index] === 1;
+  #isKnown({ set, row }: PrintRow): boolean {
+    return this.ofSplit(set).isKnown[row] === 1;
   }
 
-  #split(set: Sample['set']) {
-    const known = this.#splits.get(set);
-    if (known) return known;
-    const { length } = this.#options.context.manifest.sets[set as SplitName].ids;
-    const split = { prints: new Int8Array(length * this.level.rowBytes), isKnown: new Uint8Array(length) };
-    this.#splits.set(set, split);
-    return split;
+  #refOf({ set, row }: PrintRow): SampleRef {
+    return this.ofSplit(set).rows.refAt(row);
   }
-}
 
-function printRef({ set, index }: Sample): SampleRef {
-  return { set, index, view: set === 'train' ? plainView : 0 };
+  #rowOf(ref: SampleRef): PrintRow | undefined {
+    const row = this.ofSplit(ref.set).rows.rowOf(ref);
+    return row === undefined ? undefined : { set: ref.set, row };
+  }
 }

@@ -23,6 +23,7 @@ import type { Collective } from '../collective/collective.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import { labelsOf } from '../data/labels.ts';
 import type { NearDuplicates } from '../duplicates/near-duplicates.ts';
+import { scoredVideos } from '../duplicates/sample-matcher.ts';
 import type { PrintWork } from '../duplicates/sample-prints.ts';
 import type { Engine, EngineModel } from '../engine/engine.ts';
 import { completePrompts } from '../text-generation/complete-prompts.ts';
@@ -170,7 +171,7 @@ async function evaluate(
   const settings = context.job.model.preprocessing as TextSettings;
   const promptOptions = { prompts, seed: context.job.train.seed, settings, rank, members: generation.members.length };
   const test = async () => ({
-    evaluated: await evaluateParts(parts, progress),
+    evaluated: await evaluateParts({ ...parts, videos: await scoredVideos(parts) }, progress),
     completions: await completePrompts(model, {
       ...promptOptions,
       board: link.board,
@@ -178,7 +179,10 @@ async function evaluate(
     }),
   });
   const isBaseline = set === 'test' && work.restoreDigest === sourceState && work.stage === 0;
-  return isBaseline ? baselines({ work, rank, members: promptOptions.members }, test) : test();
+  if (isBaseline) return baselines({ work, rank, members: promptOptions.members }, test);
+  const tested = await test();
+  if (!duplicates || set !== 'test' || rank !== 0) return tested;
+  return { ...tested, fingerprints: await duplicates.store(printWork(link, runtime, revision)) };
 }
 
 /** Collects the feature cache's activity since the last call. `written` is its total on disk at that call. */

@@ -105,7 +105,7 @@ export async function openTrainer(link: CommsLink, options: TrainerOptions): Pro
   const checked = { ...loaded, loadBlock: skipped.reloading(loaded.loadBlock) };
   const featureCache = openCache(link, checked, { ...caching, origin });
   const { store, counts } = featureCache;
-  const duplicates = nearDuplicates({ context, store, reader: loaded.reader, engineClass });
+  const duplicates = nearDuplicates({ context, store, reader: loaded.reader, engineClass }, link);
   const features = stageFeatures({
     ...checked,
     ...(duplicates && { loadBlock: duplicates.observing(checked.loadBlock), jobLevel: duplicates.level }),

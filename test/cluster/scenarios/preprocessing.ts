@@ -81,7 +81,7 @@ async function losePod(trial: Trial): Promise<void> {
   const total = times(bucket.downloads);
   say(`${trainSizes.length} training videos were downloaded ${total.toFixed(3)} times on average: ${parts}`);
   assert.ok(pods >= 1 && total - coordinator <= 1.1, parts);
-  // The coordinator inspects a few videos, and its search for near-duplicates reads much of a small dataset.
+  // The coordinator inspects a few videos.
   assert.ok(coordinator <= 0.05 + searchBytesMin / sumOf(allSizes), parts);
   const warnings = await trial.inNamespace(
     'get',

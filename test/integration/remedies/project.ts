@@ -138,7 +138,6 @@ async function firstState({ env }: FakeRunProcess, natsUrl: string): Promise<Job
     launched: true,
     pageListen: '',
     metrics: { ...metrics, serving: (_, coordinator) => void cancelOnceStarted(coordinator) },
-    // A run with a pause point starts no near-duplicate search.
     pause: { stage: 0, epochs: 1 },
     openLog: () => createLogger({ name: 'test', level: 'silent' }),
     openNats: async () => ({ coordinator: natsUrl, trainer: natsUrl }),

@@ -28,7 +28,9 @@ export interface Report {
   'completions'?: (_thaw_v1_Completion)[];
   'activitySeconds'?: ({[key: string]: number | string});
   'diverged'?: (_thaw_v1_Diverged | null);
+  'fingerprints'?: (string);
   'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"stateReceived"|"diverged";
+  '_fingerprints'?: "fingerprints";
 }
 
 export interface Report__Output {
@@ -46,5 +48,7 @@ export interface Report__Output {
   'completions': (_thaw_v1_Completion__Output)[];
   'activitySeconds': ({[key: string]: number});
   'diverged'?: (_thaw_v1_Diverged__Output | null);
+  'fingerprints'?: (string);
   'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"stateReceived"|"diverged";
+  '_fingerprints'?: "fingerprints";
 }

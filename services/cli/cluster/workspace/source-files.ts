@@ -14,7 +14,7 @@ import { layersModelFiles } from '@thaw/models/keras/layers-model-file.ts';
 import { isOnnxSource, onnxFilesAt } from '@thaw/models/onnx/reading/onnx-source.ts';
 import { peftFileNames } from '@thaw/models/peft/peft-adapters.ts';
 import { folderFiles, nativeFiles } from '@thaw/models/sources/open-folder.ts';
-import { trainedSamplesFile } from '@thaw/results/trained-samples.ts';
+import { fingerprintsFile, trainedSamplesFile } from '@thaw/results/trained-samples.ts';
 import { anySample } from '@thaw/tasks/tasks.ts';
 import { offeredFiles } from './local-digests.ts';
 import type { FileToSend } from './send-files.ts';
@@ -58,7 +58,8 @@ export async function sourcePaths(
   const resolved = found ? new DataPath(main, { field, isFile: found.isFile() }) : await DataPath.at(main, field);
   const paths = [...(await filesToSend(source, resolved, { of, ...options }))];
   const record = source.kind === 'model' || source.kind === 'adapters' ? trainedSamplesFile(main) : undefined;
-  return { main, isFolder, paths: record === undefined || paths.includes(record) ? paths : [...paths, record] };
+  const records = record === undefined ? [] : [record, fingerprintsFile(record) ?? []].flat();
+  return { main, isFolder, paths: [...paths, ...records.filter((file) => !paths.includes(file))] };
 }
 
 async function filesToSend(

@@ -127,6 +127,7 @@ const fields = z.strictObject({
   start: z.exactOptional(metrics),
   losses: z.exactOptional(losses),
   restarts: z.exactOptional(z.array(restart)),
+  nearDuplicates: z.exactOptional(z.number()),
   divergedAt: z.exactOptional(z.number()),
   entry: z.exactOptional(stored),
   rolledBack: z.exactOptional(rolledBack),

@@ -7,7 +7,7 @@ import { sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
 import { nearDuplicatesIn } from '@thaw/tasks/evaluation/near-duplicates.ts';
 import type { JobState } from '../state/state.ts';
 
-function leftOutIn(evaluated: readonly Evaluated__Output[]): number {
+export function leftOutIn(evaluated: readonly Evaluated__Output[]): number {
   return sumOf(evaluated.flatMap(({ parts }) => parts.map(({ leftOut = 0 }) => leftOut)));
 }
 

@@ -22,6 +22,8 @@ export interface StageRecord {
   /** The newest epochs and the best one; older ones are only in the event log (epochRecordsPerStageMax). */
   readonly epochs: readonly EpochRecord[];
   readonly plateau: PlateauState | null;
+  /** The number of validation samples that are left out as near-duplicates, if any is. */
+  readonly nearDuplicates?: number;
   readonly subset?: SubsetRecord;
   /** The validation of the initial model, in a stage that is compared with it. */
   readonly start?: Metrics;

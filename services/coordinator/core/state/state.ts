@@ -452,13 +452,15 @@ export interface Pending {
   readonly writing: readonly Checkpoint[];
   /** Sums over the test set, once they are known. They are not stored, because only the report needs them. */
   readonly testSums: EvaluationSums | null;
+  /** The blob with the fingerprints of the training samples, which the test has reported. */
+  readonly fingerprints?: string;
 }
 
 export type Result = Pick<
   Report__Output,
   'trained' | 'evaluated' | 'stored' | 'finished' | 'ranked' | 'halted' | 'prepared' | 'result'
 > &
-  Partial<Pick<Report__Output, 'features' | 'completions' | 'diverged'>>;
+  Partial<Pick<Report__Output, 'features' | 'completions' | 'diverged' | 'fingerprints'>>;
 
 /** A finished stage, as the stage cache stores it. */
 export interface StageResult {

@@ -1,4 +1,4 @@
-// The fingerprint of a decoded image or clip (ADR 55): a small thumbnail, and for a clip how each region changes over time.
+// The fingerprint of a decoded image or clip (ADR 55): a small thumbnail, and for a clip how each region changes over time and a color histogram.
 // The arithmetic is exact or rounded by IEEE 754, so every trainer computes the same bytes. Pure.
 
 /** [frames, height, width, 3] for a clip, and [height, width, 3] for an image. */
@@ -14,14 +14,26 @@ const [grayCells, colorCells, motionCells] = [sides.gray ** 2, sides.color ** 2,
 /** The values of a print that describe the scene. Those of the motion follow. */
 export const sceneValues = grayCells + 2 * colorCells;
 
-/** Version of the fingerprints, for cache keys. */
-export const printRules = 'prints 1';
+/** The values of a clip's print that describe the scene and its motion. The histogram follows. */
+export const copyValues = sceneValues + phases * motionCells;
+
+/** The histogram divides the gray levels evenly, and each color difference at these levels. Most colors are nearly gray. */
+const [grayBins, colorEdges] = [4, [-24, -8, 0, 8, 24]];
+const colorBins = colorEdges.length + 1;
+const histogramBins = grayBins * colorBins ** 2;
+const colorBinByLevel = Uint8Array.from({ length: 512 }, (_, i) => colorEdges.filter((edge) => i - 256 >= edge).length);
+
+/** A long video has the fingerprints of this many evenly spaced windows. */
+export const windowsPerVideoMax = 8;
+
+/** Version of the fingerprints, for cache keys and for the records of trained models. */
+export const printRules = 'prints 2';
 
 export function printBytesOf(shape: PixelShape): number {
-  return sceneValues + (shape.length > 3 ? phases * motionCells : 0);
+  return shape.length > 3 ? copyValues + histogramBins : sceneValues;
 }
 
-/** Returns signed levels. Each channel has a mean of zero, and so has each cell's motion. */
+/** Returns signed levels. Each channel has a mean of zero, and so has each cell's motion. The histogram has square roots. */
 export function pixelPrint(pixels: Uint8Array, shape: PixelShape): Int8Array {
   const [, width = 1, height = 1, frames = 1] = shape.toReversed();
   const { frames: read, side } = reads[shape.length > 3 ? 'clip' : 'image'];
@@ -31,6 +43,7 @@ export function pixelPrint(pixels: Uint8Array, shape: PixelShape): Int8Array {
     Float64Array,
   ];
   const byPhase = Array.from({ length: phases }, () => new Float64Array(grayCells));
+  const histogram = new Uint32Array(histogramBins);
   const [rows, columns] = [spread(height, side), spread(width, side)];
   const weight = grayCells / (read * rows.length * columns.length);
   for (const [i, frame] of spread(frames, read).entries()) {
@@ -46,6 +59,7 @@ export function pixelPrint(pixels: Uint8Array, shape: PixelShape): Int8Array {
         (red[cell] as number) += weight * (r - level);
         (blue[cell] as number) += weight * (b - level);
         (phase[cell] as number) += phases * weight * level;
+        (histogram[binOf(level, r - level, b - level)] as number) += 1;
       }
     }
   }
@@ -57,7 +71,21 @@ export function pixelPrint(pixels: Uint8Array, shape: PixelShape): Int8Array {
   ];
   // Brightness and contrast differ between copies, so each print uses the whole range.
   const largest = Math.max(...values.map(Math.abs));
-  return Int8Array.from(values, (value) => (largest < blankLevelsMax ? 0 : Math.round((127 * value) / largest)));
+  const print = new Int8Array(printBytesOf(shape));
+  if (largest < blankLevelsMax) return print;
+  print.set(values.map((value) => Math.round((127 * value) / largest)));
+  const most = Math.max(...histogram);
+  if (shape.length > 3)
+    print.set(
+      Array.from(histogram, (count) => Math.round(127 * Math.sqrt(count / most))),
+      copyValues,
+    );
+  return print;
+}
+
+function binOf(gray: number, red: number, blue: number): number {
+  const [redBin = 0, blueBin = 0] = [colorBinByLevel[Math.floor(red) + 256], colorBinByLevel[Math.floor(blue) + 256]];
+  return (Math.floor((gray * grayBins) / 256) * colorBins + redBin) * colorBins + blueBin;
 }
 
 /** Blank samples would all match each other. */
@@ -71,7 +99,8 @@ export function isDetailed(print: Int8Array): boolean {
 
 /** Returns the print of the horizontally flipped sample. */
 export function mirrored(print: Int8Array): Int8Array {
-  return print.map((_, i) => {
+  return print.map((value, i) => {
+    if (i >= copyValues) return value;
     const [start, side] =
       i < grayCells ? [0, sides.gray] : i < sceneValues ? [grayCells, sides.color] : [sceneValues, sides.motion];
     return print[i + side - 1 - 2 * ((i - start) % side)] as number;
