@@ -103,15 +103,16 @@ export const jobDashboard = withFirstScreen(
         title: 'Test metric',
         unit: 'percentunit',
         width: 12,
-        description: 'Measured on the selected weights at the end of the job.',
+        description:
+          'Measured on the selected weights at the end of the job. `leaky_test` is an official split that leaks.',
       },
-      `max by (metric) (last_over_time(${jobMetric('thaw_coordinator_metric', `, set="test", metric=~"${mainMetrics}"`)}[$__range]))`,
-      { legend: '{{metric}}' },
+      `max by (set, metric) (last_over_time(${jobMetric('thaw_coordinator_metric', `, set=~"test|leaky_test", metric=~"${mainMetrics}"`)}[$__range]))`,
+      { legend: '{{set}} {{metric}}' },
     )
       .height(8)
       .textMode(BigValueTextMode.ValueAndName)
       .reduceOptions(new ReduceDataOptionsBuilder().calcs(['lastNotNull']))
-      .overrideByRegexp(`^(${errors})$`, [{ id: 'unit', value: 'none' }]),
+      .overrideByRegexp(`^\\w+ (${errors})$`, [{ id: 'unit', value: 'none' }]),
   )
 
   .withRow(row('Performance'))

@@ -26,6 +26,7 @@ import { chosenHeadText } from './head-text.ts';
 import type { JobEvent } from './job-event.ts';
 import { leakLabel, lossSummary, metricsSummary } from './metric-text.ts';
 import { epochInStage, type ObservedRun, stageOf } from './observed-run.ts';
+import { notTestedText } from './undefined-metrics.ts';
 
 export interface EventText {
   readonly text: string;
@@ -272,6 +273,7 @@ function resumedText(
 type Tested = Extract<JobEvent, { readonly kind: 'tested' }>;
 
 function testedText({ test, epoch, leaked }: Tested, run: ObservedRun): string {
+  if (test.count === 0) return notTestedText;
   return `test of epoch ${epochInStage(run, epoch)}: ${metricsText(test)}${leakLabel({ leaked })}`;
 }
 

@@ -82,6 +82,9 @@ export function leakOf({ leaked }: { readonly leaked?: number | undefined } = {}
   return leaked ? { leaked } : {};
 }
 
+/** The name of such a test set in trackers and in Prometheus, which have no room for a label beside a value. */
+export const leakyTest = 'leaky_test';
+
 /** The label that follows a test score from an official split with leakage; empty for any other score. */
 export function leakLabel(test: object = {}): string {
   return 'leaked' in test && test.leaked ? ' (leaky official split)' : '';

@@ -1,18 +1,20 @@
 // Training and evaluation metrics: one labeled family for all tasks.
 
 import { callbackGauges, labeledCallbackGauge } from '@thaw/common/metrics/callback-metrics.ts';
+import { leakyTest } from '@thaw/results/metric-text.ts';
 import type { Registry } from 'prom-client';
 import { stageGain } from '../output/stage-gain.ts';
 import type { Coordinator } from '../runtime/coordinator.ts';
 
 export function learningMetrics(registry: Registry, coordinator: Coordinator): void {
+  const labelOf = (set: string): string => (set === 'test' && coordinator.state.test?.leaked ? leakyTest : set);
   labeledCallbackGauge(registry, {
     name: 'thaw_coordinator_metric',
-    help: 'Latest value of a metric such as loss or accuracy, by split: train, smoothed (moving average of the training loss), validation, subset (validation within an epoch), test or retention (previous task).',
+    help: 'Latest value of a metric such as loss or accuracy, by split: train, smoothed (moving average of the training loss), validation, subset (validation within an epoch), test (leaky_test on an official split that leaks) or retention (previous task).',
     labelNames: ['set', 'metric'],
     read: () =>
       Object.entries(coordinator.metrics()).flatMap(([set, values]) =>
-        Object.entries(values).map(([metric, value]) => [{ set, metric }, value] as const),
+        Object.entries(values).map(([metric, value]) => [{ set: labelOf(set), metric }, value] as const),
       ),
   });
   stageMetrics(registry, coordinator);

@@ -207,3 +207,13 @@ test('the activity_seconds metric reports the wall time spent on each activity',
   play.state = { ...play.state, activitySeconds: { ...activitySecondsOf(() => 0), steps: 12.5 } };
   assertServed(await metricsOf(play), { [steps]: 12.5, [startup]: 0 });
 });
+
+test('the score on an official split that leaks is served under another name than `test`', async () => {
+  const { state } = new JobDriver(aPlan()).gather(2).runToEnd();
+  const metrics = () => ({ train: {}, test: { accuracy: 0.5 } });
+  const found = await metricsOf({ state: { ...state, test: { ...state.test, leaked: 3 } } } as JobDriver, { metrics });
+  assertServed(found, {
+    'metric{set="leaky_test",metric="accuracy"}': 0.5,
+    'metric{set="test",metric="accuracy"}': undefined,
+  });
+});

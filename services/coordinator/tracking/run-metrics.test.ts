@@ -18,6 +18,8 @@ test('the metrics of an epoch are tracked separately for each split', () => {
   const epochs = [{ ...trained, validation }];
   assert.deepEqual(points({ kind: 'stageReused', stage: 1 }, [{ epochs: [] }, { epochs }]), [ofTraining, validated]);
   assert.deepEqual(points({ kind: 'tested', epoch: 3, test: validation })[0]?.set, 'test');
+  assert.deepEqual(points({ kind: 'tested', epoch: 3, test: validation, leaked: 2 })[0]?.set, 'leaky_test');
+  assert.deepEqual(points({ kind: 'tested', epoch: 3, test: { ...validation, count: 0 } }), []);
   assert.deepEqual(points({ kind: 'stateStored' }), []);
 });
 

@@ -2,11 +2,11 @@
 // Pure.
 
 import type { JobEvent } from '@thaw/results/job-event.ts';
-import { namedMetricsIn } from '@thaw/results/metric-text.ts';
+import { leakyTest, namedMetricsIn } from '@thaw/results/metric-text.ts';
 import type { EpochRecord } from '@thaw/tasks/evaluation/measurements.ts';
 import type { StageRecord } from '../core/state/stage-record.ts';
 
-export const trackedSplits = ['train', 'validation', 'test', 'retention'] as const;
+export const trackedSplits = ['train', 'validation', 'test', leakyTest, 'retention'] as const;
 export type TrackedSplit = (typeof trackedSplits)[number];
 
 export interface RunPoint {
@@ -27,7 +27,8 @@ export function pointsOf(event: JobEvent, stages: readonly Pick<StageRecord, 'ep
     case 'stageContinued':
       return (stages[event.stage]?.epochs ?? []).flatMap((epoch) => [trained(epoch), ...evaluated(epoch)]);
     case 'tested':
-      return [{ set: 'test', epoch: event.epoch, metrics: valuesIn(event.test) }];
+      if (event.test.count === 0) return [];
+      return [{ set: event.leaked ? leakyTest : 'test', epoch: event.epoch, metrics: valuesIn(event.test) }];
     default:
       return [];
   }

@@ -159,7 +159,7 @@ export function metricsBySplit(state: JobState, heartbeats: readonly Heartbeat__
     smoothed: smoothedLoss === undefined ? {} : { loss: smoothedLoss },
     validation: byName(lastValidation(state)),
     subset: byName(state.stages.at(-1)?.subset?.latest),
-    test: byName(state.test),
+    test: byName(state.test?.count ? state.test : null),
     retention: { ...epochs.findLast(({ retention }) => retention !== undefined)?.retention },
   };
 }

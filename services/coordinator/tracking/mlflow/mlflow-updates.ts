@@ -20,6 +20,7 @@ const prefixes: Readonly<Record<TrackedSplit, string>> = {
   train: '',
   validation: 'val_',
   test: 'test_',
+  leaky_test: 'leaky_test_',
   retention: 'retention_',
 };
 
