@@ -1,4 +1,4 @@
-// Rejects a dataset in which most listed files of one class are missing, as after an incomplete download.
+// Rejects a dataset in which most listed samples of one class are missing or invalid, as after an incomplete download.
 
 import type { BadSampleLimit } from '@thaw/common/data/bad-sample-limit.ts';
 import {
@@ -38,12 +38,19 @@ export function findMissingClass(
   );
 }
 
-/** Throws SourceNotFound. */
+/** Throws SourceNotFound, or DataInvalid for labels that do not fit their samples. */
 export function rejectMissingClass(listed: SampleList, kind: LabelKind | undefined, limit: BadSampleLimit): void {
   const lost = findMissingClass(listed, kind, limit);
   if (!lost) return;
-  const setting = maxBadSamplesSetting(lost.bad / lost.samples);
-  const remedy = `add the files that \`thaw data check\` lists, delete their rows, or accept the loss with \`--set ${setting}\``;
+  const accept = `accept the loss with \`--set ${maxBadSamplesSetting(lost.bad / lost.samples)}\``;
+  if (listed.missing.length === 0) {
+    const found = `${lostClassText(lost, 'listed samples')} are skipped as invalid`;
+    throw new ThawError(
+      'DataInvalid',
+      `spec.data.source: ${found}; correct those that \`thaw data check\` lists, or ${accept}`,
+    );
+  }
+  const remedy = `add the files that \`thaw data check\` lists, delete their rows, or ${accept}`;
   throw new ThawError(
     'SourceNotFound',
     `spec.data.source: ${lostClassText(lost, 'listed files')} are missing; ${remedy}`,

@@ -77,7 +77,7 @@ export interface SourceTable {
 export class SampleList implements Column<ListedSample>, LabelColumn {
   /** Ids of listed samples whose files are missing. */
   readonly missing: string[] = [];
-  /** The classes of those samples, apart from held-out ones. Only tables and split files record them. */
+  /** The classes of those samples and of misplaced labels, once per sample, apart from held-out ones. */
   missingClasses: string[] = [];
   /** Where missing files were looked for, as a phrase to follow "searched". */
   searched: string | undefined;

@@ -6,6 +6,7 @@ import { type LabelKind, labelRules } from '../labels/label-kinds.ts';
 import { compareNames } from '../text/compare-names.ts';
 import { type BadSampleLimit, badSamplesAllowed } from './bad-sample-limit.ts';
 import type { Column } from './columns.ts';
+import type { ChunkedVideo } from './manifest.ts';
 
 export interface LostClass {
   readonly name: string;
@@ -38,10 +39,10 @@ export function countClasses(names: Iterable<string>, before: CountsByName = new
   return counts;
 }
 
-/** Whether a bad sample loses all of its classes. A long video or text is read in parts, of which the others remain. */
+/** Whether the samples have classes. */
 export function losesClasses(kind: LabelKind | undefined): boolean {
-  const { stored, imageAnnotation } = labelRules(kind);
-  return stored === 'class' || stored === 'classSet' || imageAnnotation !== undefined;
+  const { stored, textLayout } = labelRules(kind);
+  return stored !== 'number' && stored !== 'nothing' && textLayout !== 'question';
 }
 
 interface LabeledColumns {
@@ -49,17 +50,37 @@ interface LabeledColumns {
   readonly ids: Column<string>;
   readonly labels: ArrayLike<number>;
   readonly regions?: Column<Uint8Array> | undefined;
+  readonly classes?: readonly (readonly number[])[];
+  /** Set if the rows are chunks of these videos. */
+  readonly videos?: readonly ChunkedVideo[] | undefined;
+}
+
+/** A damaged video is reported once, by the ID of a chunk, so it counts as lost as a whole. */
+function videoOf(id: string): string {
+  return id.replace(/ from \d+:\d\d:\d\d$/, '');
+}
+
+function wholeVideos({ ids }: LabeledColumns, videos: readonly ChunkedVideo[]): LabeledColumns {
+  const named = videos.map(({ rows: [first = 0], segments }) => ({ id: videoOf(ids.at(first) as string), segments }));
+  named.sort((one, other) => compareNames(one.id, other.id));
+  const tagsOf = ({ segments }: (typeof named)[number]) => [
+    ...new Set(segments.flatMap((one) => (one.isIgnored ? [] : one.label))),
+  ];
+  return { ids: named.map(({ id }) => id), labels: [], classes: named.map(tagsOf) };
 }
 
 /** Counts the classes of a split's samples. It has no counts unless losesClasses() holds. */
 export class SplitClasses {
   readonly #columns: LabeledColumns;
   readonly #classes: readonly string[];
+  readonly #sampleOf: (id: string) => string;
   readonly #byId = new Map<string, readonly string[]>();
   #all: CountsByName | undefined;
 
   constructor(columns: LabeledColumns, classes: readonly string[], kind: LabelKind | undefined) {
-    this.#columns = losesClasses(kind) ? columns : { ids: [], labels: [] };
+    const counted = columns.videos ? wholeVideos(columns, columns.videos) : columns;
+    this.#columns = losesClasses(kind) ? counted : { ids: [], labels: [] };
+    this.#sampleOf = labelRules(kind).region === 'segments' ? videoOf : (id) => id;
     this.#classes = classes;
   }
 
@@ -69,7 +90,8 @@ export class SplitClasses {
   }
 
   /** The counts of the samples with these ids. */
-  of(ids: readonly string[]): CountsByName {
+  of(reported: readonly string[]): CountsByName {
+    const ids = [...new Set(reported.map(this.#sampleOf))];
     for (const id of ids) if (!this.#byId.has(id)) this.#byId.set(id, this.#lookUp(id));
     return countClasses(ids.flatMap((id) => this.#byId.get(id) ?? []));
   }
@@ -86,9 +108,9 @@ export class SplitClasses {
   }
 
   #namesAt(row: number): readonly string[] {
-    const { labels, regions } = this.#columns;
+    const { labels, regions, classes } = this.#columns;
     const annotations = regions?.at(row);
-    const indices = annotations ? [...classesIn(annotations)] : [labels[row] as number];
+    const indices = classes?.[row] ?? (annotations ? [...classesIn(annotations)] : [labels[row] as number]);
     return indices.flatMap((index) => this.#classes[index] ?? []);
   }
 }

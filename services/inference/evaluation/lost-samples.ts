@@ -3,6 +3,8 @@
 import { allowedText, badSampleLimitOf, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { countClasses, findLostClass, lostClassText, SplitClasses } from '@thaw/common/data/lost-classes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { typesIn } from '@thaw/tasks/objectives/token-classification/bio-tags.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { LabeledData } from '../inputs/labeled-data.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
@@ -24,7 +26,12 @@ export function requireFewLostSamples(
     const allowed = `the model's data.maxBadSamples allows at most ${allowedText(limit, samples)}`;
     throw new ThawError('DataInvalid', `DATA: ${found}; ${allowed}; ${remedy}`);
   }
-  const counts = new SplitClasses(data, model.labels, objectiveOf(model.task).labels);
+  const { labels: kind } = objectiveOf(model.task);
+  const counts = new SplitClasses(
+    data,
+    labelRules(kind).textLayout === 'words' ? typesIn(model.labels) : model.labels,
+    kind,
+  );
   const badCounts = counts.of(unreadable.map(({ id }) => id));
   const lost = findLostClass(countClasses(absent, badCounts), countClasses(absent, counts.all), limit);
   if (lost)

@@ -144,10 +144,11 @@ async function labeledDataAt(location: string, options: DataOptions): Promise<La
   const count = missing.size + (choice.split ? 0 : column.missing.length + column.lacking.length);
   const lostClasses = (losesClasses(kind) ? listed : [])
     .filter(({ id }) => missing.has(id))
-    .flatMap((one) => (one.regions ? annotatedNames(one, column.annotationClasses) : [one.label]));
+    .flatMap((one) => (one.regions ? annotatedNames(one, column.annotationClasses) : [one.label]))
+    .concat(choice.split ? [] : column.missingClasses);
   return {
     ...choice,
-    ...(count > 0 && { skipped: { count, classes: lostClasses } }),
+    ...(count + lostClasses.length > 0 && { skipped: { count, classes: lostClasses } }),
     ...(samples.length < scored.length && { leftOut }),
     ids: sorted.map(({ id }) => id),
     files: sorted.map(({ file }) => file),

@@ -5,8 +5,12 @@ import path from 'node:path';
 import { CountList } from '@thaw/common/data/columns.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { packAnnotations } from '@thaw/common/labels/annotations.ts';
+import { background } from '@thaw/common/labels/label.ts';
+import { nameKey } from '@thaw/common/text/same-name.ts';
 import { pMapIterable } from 'p-map';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
+import { annotatedNames } from '../../splits/class-checks.ts';
+import { normalizeClassName } from '../annotations/classes/reserved-classes.ts';
 import { unitProblem } from '../shared/times.ts';
 import { type MeasuredVideo, SegmentConverter } from './convert-segments.ts';
 import { type FoundVideo, findVideos } from './find-videos.ts';
@@ -51,9 +55,25 @@ export async function readSegments(listed: ListedVideos, source: SegmentSource):
   samples.annotationClasses = converter.classes.names;
   samples.groupColumn = listed.groupColumn;
   if (lines.length > 0) samples.lists.push({ file: source.file, lines, separator: listed.separator });
+  samples.missingClasses = lostClasses(found.videos, samples);
   for (const one of [...listed.misplaced, ...converter.misplaced]) samples.misplaced.push(one);
   samples.segmentCount = videos.reduce((sum, { segments }) => sum + segments.length, listed.misplaced.length);
   return { samples, warnings: [...listed.warnings, ...(problem ? [problem.text] : []), ...converter.warnings] };
+}
+
+/** Returns the classes that each training video is listed with, but has lost with its file or with segments that do not fit it. */
+function lostClasses(listed: readonly FoundVideo[], samples: SampleList): string[] {
+  const kept = new Map(
+    Array.from(samples, (sample) => [sample.id, annotatedNames(sample, samples.annotationClasses).map(nameKey)]),
+  );
+  return listed.flatMap(({ id, set = 'train', segments }) => {
+    const names = new Set(
+      segments.flatMap(({ name, isIgnored }) => (isIgnored ? [] : (normalizeClassName(name) ?? []))),
+    );
+    return set === 'train'
+      ? [...names].filter((name) => name !== background && !kept.get(id)?.includes(nameKey(name)))
+      : [];
+  });
 }
 
 interface MeasureContext {

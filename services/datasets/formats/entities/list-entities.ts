@@ -168,14 +168,12 @@ class EntitySamples {
     this.#written = written;
   }
 
-  add(
-    { file, name, set }: ParsedFile['list'],
-    { line, text, group }: Pick<ListedText, 'line' | 'text' | 'group'>,
-    aligned: AlignedText,
-  ): void {
+  add({ file, name, set }: ParsedFile['list'], { line, text, group, names }: ListedText, aligned: AlignedText): void {
     const id = `${name}:${line}`;
     if (aligned.misplaced !== undefined) {
       this.#samples.misplaced.push({ id, reason: aligned.misplaced });
+      if ((set ?? 'train') === 'train')
+        this.#samples.missingClasses.push(...new Set(names.flatMap(({ classes }) => classes)));
       return;
     }
     const boxes = aligned.names.map(({ name: label, start, end }) => {
