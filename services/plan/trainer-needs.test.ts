@@ -17,7 +17,7 @@ import { chatChanges, textChanges, writeTinyChat, writeTinyTexts } from '../../t
 import { largestLive, outputsOf } from './activation-sizes.ts';
 import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { cachedSamples, stageBytes, trainerNeeds, trainerSlotsIn } from './trainer-needs.ts';
+import { cachedSamples, fingerprintBytes, stageBytes, trainerNeeds, trainerSlotsIn } from './trainer-needs.ts';
 
 test('a machine fits as many trainers as its CPU cores and memory allow, and at least one', () => {
   const needs = { memoryBytes: 3e9 };
@@ -136,7 +136,7 @@ test("a trainer's memory and disk estimates respect the job's cache limits", asy
   const files = Object.values(prepared.manifest.sets).flatMap(({ byteLengths }) => [...byteLengths]);
   assert.equal(all.featureBytes, Math.max(...levels));
   const [ofHead = 0, ofBlock = 0] = prepared.stages.map((stage) => stageBytes(prepared, stage).memoryBytes);
-  assert.deepEqual([all.memoryBytes, ofBlock > ofHead], [ofBlock, true]);
+  assert.deepEqual([all.memoryBytes - fingerprintBytes(prepared), ofBlock > ofHead], [ofBlock, true]);
   // The disk has room for four copies of the weights, as floats.
   assert.equal(
     none.scratchBytes,
@@ -167,4 +167,19 @@ test('the peak memory estimate counts only the activations that are needed at th
   const dense = (name: string, units: number) => [name, 'Dense', { units }] as const;
   const graph = layerChain([1], dense('a', 20), dense('b', 3), dense('c', 10));
   assert.equal(largestLive(graph, ['backbone/a', 'backbone/b', 'backbone/c']), 20 + 3);
+});
+
+test("a trainer's memory includes the fingerprints of all samples", async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder);
+  const prepared = await prepareJob({
+    jobText: aTinyJob(),
+    fileName: 'job.yaml',
+    baseDir: folder,
+    cacheDirectory: folder,
+  });
+  const { nearDuplicates: _, ...data } = prepared.job.data;
+  const without = trainerNeeds({ ...prepared, job: { ...prepared.job, data } });
+  const perSample = (trainerNeeds(prepared).memoryBytes - without.memoryBytes) / prepared.plan.samples.train;
+  assert.ok(perSample > 2 * 176 && perSample < 1000, `${perSample} bytes`);
 });

@@ -9,7 +9,7 @@ const shape = [frames, side, side, 3];
 const streamOf = (key: string) => keyedStream(0, 'example', key);
 
 /** A square moves through a scene of random tiles, on a path that depends on `take`. */
-function aClip(scene: number, take: number, { noise = 0, gain = 1, isFlipped = false } = {}) {
+function aClip(scene: number, take: number, { noise = 0, gain = 1, isFlipped = false, pan = 0 } = {}) {
   const [tiles, path, grain] = [streamOf(`scene ${scene}`), streamOf(`take ${take}`), streamOf('noise')];
   const levels = Array.from({ length: 3 * 36 }, () => tiles.below(160));
   const corners = Array.from({ length: frames }, () => [path.below(side - 4), path.below(side - 4)]);
@@ -19,7 +19,7 @@ function aClip(scene: number, take: number, { noise = 0, gain = 1, isFlipped = f
       Math.floor(i / 3 / side) % side,
       Math.floor(i / 3 / side ** 2),
     ];
-    const [x, [left = 0, top = 0]] = [isFlipped ? side - 1 - column : column, corners[frame] ?? []];
+    const [x, [left = 0, top = 0]] = [isFlipped ? side - 1 - column : (column + pan) % side, corners[frame] ?? []];
     const isSquare = x >= left && x < left + 4 && y >= top && y < top + 4;
     return (
       gain * (isSquare ? 220 : Number(levels[3 * (6 * (y >> 2) + (x >> 2)) + (i % 3)])) +
@@ -58,6 +58,10 @@ for (const [what, prints, sceneOf] of [
 it("another part of a training clip's recording matches", () => {
   const other = aClip(7, 1000);
   assert.equal(indexOf(ofScenes, labels).find(other)?.row, 7);
+});
+
+it('a recording matches after the camera has moved', () => {
+  assert.equal(indexOf(ofScenes, labels).find(aClip(7, 1000, { pan: 8 }))?.row, 7);
 });
 
 it('a scene that fills its class, or that has several labels, is no leak', () => {
