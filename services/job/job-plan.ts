@@ -99,6 +99,8 @@ export interface JobPlan extends BadSampleLimit {
   readonly repeat?: RepeatPlan;
   /** Where this run pauses, to be resumed later; absent if it runs to completion. */
   readonly pause?: PausePoint;
+  /** Set if a stage has `onWorse: keep`, so a language model is exported even if its test loss has risen. */
+  readonly keepsWorseModel?: true;
   /** Set by `--finish`: the run ends where it has stopped. */
   readonly isToFinish?: true;
   /** With `--finish`: the last epoch that was shown as the best. It is repeated if the checkpoint precedes it. */

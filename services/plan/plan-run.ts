@@ -28,6 +28,7 @@ export async function planRun(parsed: ParsedJob, parts: RunParts, locations: Loc
   const { manifest, root, remote, missing, labelForm, trainedSamples } = data;
   const { pretrained, tokenizer, transformersConfig, torchModules } = source;
   const { spec } = parsed.job;
+  const keepsWorse = parts.prompts && spec.train.schedule?.stages?.some(({ onWorse }) => onWorse === 'keep');
   const { lossPositionsMax } = lossMaskStats(job.task, manifest) ?? {};
   return {
     job,
@@ -52,7 +53,7 @@ export async function planRun(parsed: ParsedJob, parts: RunParts, locations: Loc
     clipSeconds,
     ...(remote && { remote }),
     stages,
-    plan: planJob(parts, warningsOf(parsed, parts)),
+    plan: { ...planJob(parts, warningsOf(parsed, parts)), ...(keepsWorse && { keepsWorseModel: true }) },
     ...(tokenizer && { tokenizer }),
     ...(transformersConfig && { transformersConfig }),
     ...(torchModules && !source.isInflated && { torchModules }),

@@ -26,6 +26,7 @@ const newRunRemedies: Readonly<Record<string, string>> = {
   TooManyBadSamples: 'First raise data.maxBadSamples, or fix the files and restart with --overwrite',
   GpuOutOfMemory: 'After a change to the job file, restart with --overwrite instead',
   OutOfMemory: 'After a change to the job file, restart with --overwrite instead',
+  WorseThanBefore: 'After a change to the job file, restart with --overwrite instead',
   NothingLeft: 'After a change to the job file, restart with --overwrite instead',
 };
 

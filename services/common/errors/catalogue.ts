@@ -111,6 +111,12 @@ export const errorCatalogue = {
       'After rollbacks, raise `retention.maxDrop`, lower the learning rates, or unfreeze fewer layers, and restart with `--overwrite`. ' +
       'Otherwise, resume without `--finish`.',
   },
+  WorseThanBefore: {
+    retryable: false,
+    summary: "A language model's test loss is higher after training than before it, so the model is not exported.",
+    remedy:
+      'Lower the learning rate or add data, and restart with `--overwrite`. To export the model anyway, resume with `--finish`.',
+  },
   SweepFailed: {
     retryable: false,
     summary: 'More trials of a sweep failed than failuresMax allows.',

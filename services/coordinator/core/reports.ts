@@ -35,7 +35,7 @@ import {
   enterNextStage,
   evaluateEpoch,
   evaluatePreviousTask,
-  exportResult,
+  exportUnlessWorse,
   isBaselineTest,
   measureSource,
   rollBackStage,
@@ -336,7 +336,7 @@ function onStored(state: JobState, now: number, work: Extract<Work, { kind: 'sto
   const isLogged = state.latestState?.epoch === epoch;
   const noted = isLogged ? latestState : record(latestState, now, { kind: 'stateStored', stage, ...stored, best });
   if (!storesAfterTest) return continueAfterEpoch(noted, now);
-  return followedBy({ state: noted, effects: cacheStage(noted) }, exportResult);
+  return followedBy({ state: noted, effects: cacheStage(noted) }, (cached) => exportUnlessWorse(cached, now));
 }
 
 /**
@@ -420,5 +420,5 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
     pending: { ...state.pending, testSums: sums, ...(fingerprints && { fingerprints }) },
   };
   const logged = record(tested, now, { kind: 'tested', test: metrics, epoch, ...leak });
-  return state.storesAfterTest ? storeState(logged, 'end of a stage') : exportResult(logged);
+  return state.storesAfterTest ? storeState(logged, 'end of a stage') : exportUnlessWorse(logged, now);
 }

@@ -96,7 +96,7 @@ export const stageSchema = z
       .enum(['keep', 'rollback'])
       .optional()
       .describe(
-        "Whether to keep or undo the stage if its best epoch is worse than the previous stage's. Default: rollback.",
+        "Whether to keep or undo the stage if its best epoch is worse than the previous stage's. `keep` also exports a language model that is worse than before training. Default: rollback.",
       ),
     l2sp: notNegative('L2-SP regularization toward the pretrained weights w₀: the α in α/2·‖w−w₀‖².').default(0),
     microBatch: z.int().min(2).max(4096).optional().describe('Overrides train.microBatch for this stage.'),

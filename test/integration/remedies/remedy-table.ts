@@ -115,6 +115,10 @@ export const ways: Readonly<Record<Exclude<ErrorCode, 'SweepFailed'>, readonly [
     { ...restart, ...forgetting, edit: 'train.schedule.preset=linear-probe' },
     { ...resume, parsed: [`${resume.command} --finish`] },
   ],
+  WorseThanBefore: [
+    { ...restart, edit: 'train.optimizer.adam.learningRate=0.00001' },
+    { ...resume, parsed: [`${resume.command} --finish`] },
+  ],
   NonFinite: [
     {
       ...resume,

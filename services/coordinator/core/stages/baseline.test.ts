@@ -50,3 +50,17 @@ it('a pretrained language model is evaluated for a baseline even if the job reus
   assert.notEqual(again.work('evaluate').restoreDigest, 'source');
   assert.equal(again.reportAll().kind(), 'finish');
 });
+
+/** Runs a job whose test loss is higher after training than before it. */
+function worsened(changes = {}): JobDriver {
+  const play = writing(new JobDriver({ ...plan, ...changes }).gather(2));
+  const { baseline } = play.state;
+  assert.ok(baseline);
+  play.state = { ...play.state, baseline: { ...baseline, test: { ...baseline.test, loss: 0.01 } } };
+  return play.runToEnd();
+}
+
+it('a language model that has become worse is not exported, unless the job asks to keep it', () => {
+  assert.equal(worsened().state.failure?.code, 'WorseThanBefore');
+  assert.equal(worsened({ keepsWorseModel: true }).state.phase, 'Exporting');
+});

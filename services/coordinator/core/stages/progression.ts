@@ -8,6 +8,7 @@ import { assignParts } from '@thaw/common/data/evaluation-parts.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import { describedSamples, epochsOf, type StagePlan, stepsInEpoch } from '@thaw/job/job-plan.ts';
+import { metricText } from '@thaw/results/metric-text.ts';
 import type { Ranking, RolledBack } from '@thaw/tasks/evaluation/measurements.ts';
 import { temperatureGrid } from '@thaw/tasks/objectives/classification/temperature.ts';
 import { withSchedule } from '../checkpoints/checkpoints.ts';
@@ -446,8 +447,20 @@ function chosen(state: JobState): Pick<Evaluation, 'stage' | 'restoreDigest' | '
   return { stage, restoreDigest, ...(isOfBest && { isOfBest }) };
 }
 
+/** Exports the tested model, unless training has made a language model worse. */
+export function exportUnlessWorse(state: JobState, now: number): Decision {
+  const { plan, baseline, test: tested } = state;
+  if (!baseline || !tested || tested.loss <= baseline.test.loss || plan.keepsWorseModel || plan.isToFinish)
+    return exportResult(state);
+  const [before, after] = [baseline.test.loss, tested.loss].map((loss) => metricText('loss', loss));
+  const message =
+    `training made the model worse: its test loss rose from ${before} to ${after}, so it is not exported; ` +
+    'start again with a lower learning rate or more data, or export it anyway by resuming with --finish';
+  return fail(state, now, { code: 'WorseThanBefore', message });
+}
+
 /** Releases the trainers and requests the export of the trained model. */
-export function exportResult(state: JobState): Decision {
+function exportResult(state: JobState): Decision {
   // Unfinished checkpoints are of no use once training is over.
   const pending = { ...state.pending, schedules: [], checkpoints: [] };
   const exporting: JobState = { ...state, pending, phase: 'Exporting', reason: 'writing the model and the report' };
