@@ -288,16 +288,15 @@ test('Unicode variants of a class name are merged into one class', async (contex
 
 test('skipped files and suspicious class names cause warnings', async (context) => {
   const folder = await folderWith(context, {
-    ...classFolders('set', ['cat', 'Cat', 'CafÃ©']),
+    ...classFolders('set', ['cat', 'CafÃ©']),
     'set/cat/a.CR2': 'raw',
     'set/cat/b.cr2': 'another',
     'set/cat/notes.txt': 'text',
     'set/c.png': 'nowhere',
   });
   const { warnings } = await indexed(folder, { of: imageModality });
-  const [left, twins, garbled, ...others] = warnings;
+  const [left, garbled, ...others] = warnings;
   assert.match(left ?? '', /\["c\.png", "cat\/a\.CR2", "cat\/b\.cr2", "cat\/notes\.txt"\]$/);
-  assert.match(twins ?? '', /^"Cat" and "cat": .*case/);
   assert.match(garbled ?? '', /^"CafÃ©" for "Café": /);
   assert.deepEqual(others, []);
 });
@@ -451,8 +450,7 @@ test('the label 1.500 is 1500 next to labels like 2,5', () => {
   assert.equal(readLabels(column('1.500', '2,5'), { labels: 'numbers', classes: [] }).numberOf('1.500'), 1500);
 });
 
-test('class names that differ only in letter case cause a warning', () => {
-  const classes = ['Cat', 'cat'];
-  const { warnings } = readLabels(column(...classes), { labels: 'classes', classes });
-  assert.match(warnings.join(), /Cat.*cat/);
+test('class names that differ only in letter case are refused', async (context) => {
+  const folder = await folderWith(context, classFolders('set', ['cat', 'Cat']));
+  await assert.rejects(indexed(folder), { code: 'DataInvalid', message: /"Cat" and "cat"/ });
 });

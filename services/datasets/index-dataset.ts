@@ -19,7 +19,7 @@ import { listWithExtraction } from './extracted-samples.ts';
 import { InputLedger } from './formats/accounting/input-ledger.ts';
 import { unmatchedWarnings, unusedWarnings } from './formats/accounting/unused-warnings.ts';
 import { annotatedClasses } from './formats/annotations/classes/annotated-classes.ts';
-import { classNameWarnings } from './formats/folders/class-names.ts';
+import { classNameWarnings, requireDistinctClasses } from './formats/folders/class-names.ts';
 import type { ReaderOptions } from './formats/sample-format.ts';
 import { misplacedWarnings, missingText, missingWarnings, requireFewMissing } from './formats/tables/missing.ts';
 import { type NumberLabels, readNumbers } from './formats/tables/numbers/number-labels.ts';
@@ -151,6 +151,7 @@ export async function indexFound(
     const tags = labelRules(labels).stored === 'classSet' ? collectTags(listed, sets, location) : null;
     const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
     const classes = hasClasses ? labelClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, location }));
+    requireDistinctClasses(classes, `${field}: ${location}`);
     const labelsRead = readLabels(listed, { labels, classes });
     return { assigned, classWarnings, classes, labelsRead };
   };
@@ -322,7 +323,7 @@ function unreadWarnings({ bytes, isFromServer }: StampedFiles): string[] {
   const all = bytes.reduce((sum, one) => sum + one, 0);
   return [
     `${bytes.length} files (${bytesText(all)}) are too large to hash before training: they are identified by name, ` +
-      'size and modification time, and are not checked for duplicates across splits or classes',
+      'size and modification time, and are not checked for duplicates across classes',
   ];
 }
 

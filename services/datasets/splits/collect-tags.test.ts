@@ -4,6 +4,7 @@ import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { TagIndices } from '../formats/tags/tag-indices.ts';
 import { SampleList } from '../sample-list.ts';
 import { assertMessages } from '../testing/assert-messages.ts';
+import { indexFiles } from '../testing/index-files.ts';
 import { assignSplits } from './assign-splits.ts';
 import { collectTags } from './collect-tags.ts';
 
@@ -51,8 +52,8 @@ test('the warning about labels that are absent from a split lists at most five o
   assertMessages(five.warnings, [/^no test sample has a, b, c, d, e: /]);
 });
 
-test('labels that differ only in letter case cause a warning', () => {
-  const both = ['Run', 'run'];
-  const { warnings } = collectTags(listed([both, both, both]), ['train', 'validation', 'test'], 'list.csv');
-  assert.match(warnings.join(), /^"Run" and "run": .*case/);
+test('labels that differ only in letter case are refused', async (context) => {
+  const rows = Array.from({ length: 20 }, (_, i) => `text ${i},Run|run`);
+  const indexed = indexFiles(context, 'textTagging', { 'all.csv': ['text,label', ...rows].join('\n') });
+  await assert.rejects(indexed, { code: 'DataInvalid', message: /"Run" and "run"/ });
 });

@@ -42,8 +42,11 @@ test('each split of a detection dataset may have its own table of boxes', async 
   );
 });
 
-test('an ambiguous box format causes a warning unless the column name specifies it', async (context) => {
-  assert.match((await load(context, 'a.csv', 'path,bbox\na.jpg,1 2 20 30')).warnings.join(), /also fits/);
+test('an ambiguous box format is refused unless the column name specifies it', async (context) => {
+  await assert.rejects(load(context, 'a.csv', 'path,bbox\na.jpg,1 2 20 30'), {
+    code: 'DataInvalid',
+    message: /a\.csv:2: .*bbox_xyxy/,
+  });
   const stated = await load(context, 'a.csv', 'path,bbox_xyxy\na.jpg,1 2 20 30');
   assert.deepEqual([boxLines(stated), stated.warnings], [['photos/a.jpg object 1 2 20 30'], []]);
 });

@@ -39,7 +39,7 @@ export const boxTable = annotationFormat('a table of boxes', [], async (source) 
     addRows(rows, table, source, found);
   }
   const images = [...found.images.values()];
-  const { edgesOf, text, warnings } = await boxConvention(images, source);
+  const { edgesOf, text } = await boxConvention(images, source);
   const { labelColumn, splitColumn } = reader;
   ledger.describe({ labels: `${labelColumn ? `column "${labelColumn}"` : 'one class'}, with boxes as ${text}` });
   if (splitColumn && haveSplits(images)) ledger.describe({ splits: `column "${splitColumn}"` });
@@ -57,7 +57,7 @@ export const boxTable = annotationFormat('a table of boxes', [], async (source) 
       },
     }),
   );
-  warnings.push(...splitFileWarnings(tables, source.ledger), ...predefinedSplitWarnings(images));
+  const warnings = [...splitFileWarnings(tables, source.ledger), ...predefinedSplitWarnings(images)];
   return { images: listedImages, names: [], missing: [...found.missing], searched: found.searched, warnings };
 });
 

@@ -7,6 +7,7 @@ import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { assertMessages } from '../../testing/assert-messages.ts';
+import { indexFiles } from '../../testing/index-files.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { unusedWarnings } from '../accounting/unused-warnings.ts';
 import { DataPath } from '../data-path.ts';
@@ -277,7 +278,10 @@ test('NER tokens are joined with spaces, except between characters of scripts su
   assert.deepEqual((await named(context, [tagged])).names, [['X 北京 IBM 京']]);
 });
 
-test('entity classes that differ only in letter case, such as PER and per, cause a warning', async (context) => {
-  const { warnings } = await named(context, [{ tokens: ['Ada', 'Bob'], tags: ['B-PER', 'B-per'] }]);
-  assert.match(warnings.join(), /^"PER" and "per": .*case/);
+test('entity classes that differ only in letter case, such as PER and per, are refused', async (context) => {
+  const lines = Array.from({ length: 20 }, (_, i) =>
+    JSON.stringify({ tokens: ['Ada', `Bob${i}`], tags: ['B-PER', 'B-per'] }),
+  );
+  const indexed = indexFiles(context, 'tokenClassification', { 'all.jsonl': lines.join('\n') });
+  await assert.rejects(indexed, { code: 'DataInvalid', message: /"PER" and "per"/ });
 });

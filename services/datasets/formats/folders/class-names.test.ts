@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { classNameWarnings } from './class-names.ts';
+import { classNameWarnings, requireDistinctClasses } from './class-names.ts';
 
 const column = { locationOf: () => 'list.csv:2' };
 
@@ -32,19 +32,22 @@ test('the warning about garbled class names lists three names and counts the res
   assert.match(named(...'abcde'), /^"a", "b", "c" and 2 more: /);
 });
 
-test('class names that differ only by a final period or full-width letters cause a warning', () => {
-  assert.match(classNameWarnings(column, ['cat', 'cat.', 'ｃａｔ']).join(), /^"cat" and "cat\.", "cat" and "ｃａｔ": /);
-  assert.deepEqual(classNameWarnings(column, ['1', '1.', 'ŁÃ©']), []);
+test('two spellings of one class are refused', () => {
+  for (const [classes, message] of [
+    [['cat', 'cat.', 'ｃａｔ'], /^all\.csv: .*"cat" and "cat\.", "cat" and "ｃａｔ" /],
+    [['Cat', 'cat'], /"Cat" and "cat"/],
+    [['1', '1.0', 'b1', 'B1', 'b2', 'B2', 'b3', 'B3'], /"1" and "1\.0", .* and 1 more /],
+  ] as const)
+    assert.throws(() => requireDistinctClasses(classes, 'all.csv'), { code: 'DataInvalid', message });
+  requireDistinctClasses(['a', 'A', 'cat', '1', '1.', '2'], 'all.csv');
 });
 
-test('class names that look like duplicates, missing values or encoding errors cause warnings', () => {
+test('class names that look like missing values or encoding errors cause warnings', () => {
   const warned = (...classes: readonly string[]) =>
     classNameWarnings({ locationOf: (name) => `line of ${name}` }, classes);
   assert.deepEqual(warned('a', 'A', 'cat', 'dog', '1', '2'), []);
-  assert.match(warned('Cat', 'cat')[0] ?? '', /^"Cat" and "cat": .*case/);
-  assert.match(warned('1', '1.0', 'b1', 'B1', 'b2', 'B2', 'b3', 'B3')[0] ?? '', /^"1" and "1\.0", .* and 1 more: /);
   assert.match(warned('nan', 'x')[0] ?? '', /^"nan" \(line of nan\): .*missing label/);
   assert.match(warned('caf\uFFFD', 'x')[0] ?? '', /lost characters/);
   assert.match(warned('CafÃ©', 'x')[0] ?? '', /^"CafÃ©" for "Café": /);
-  assert.deepEqual(warned('Café', 'thé'), []);
+  assert.deepEqual(warned('Café', 'thé', 'ŁÃ©'), []);
 });

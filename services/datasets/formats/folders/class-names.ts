@@ -1,6 +1,7 @@
-// Warns about class names that are probably mistakes. The names are still used as written.
+// Rejects two spellings of one class, and warns about other class names that may be mistakes.
 
 import { isUtf8 } from 'node:buffer';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { listText } from '@thaw/common/text/list-text.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { LabelColumn } from '../../sample-list.ts';
@@ -14,10 +15,6 @@ export function classNameWarnings(column: Pick<LabelColumn, 'locationOf'>, class
   const warn = (names: readonly string[], what: string): void => {
     if (names.length > 0) warnings.push(`${listText(names, namedMax)}: ${what}`);
   };
-  warn(
-    similarPairs(classes),
-    'treated as two classes, but differing only in case, a final period, character width, or like 1 and 1.0',
-  );
   const missingMarkers = classes.filter(mayBeMissingValue).map((name) => `"${name}" (${column.locationOf(name)})`);
   warn(missingMarkers, 'treated as a class, but often means a missing label; if so, delete the row');
   const lost = classes.filter((name) => name.includes('\uFFFD')).map((name) => `"${name}"`);
@@ -43,6 +40,14 @@ function isJoined(name: string, classes: ReadonlySet<string>): boolean {
   const parts = name.replace(/^\[|\]$/g, '').split(/[#|;,]/);
   const labels = parts.map((part) => part.replace(/^[\s'"]+|[\s'"]+$/g, ''));
   return labels.length > 1 && !labels.includes('') && labels.some((label) => classes.has(label));
+}
+
+/** Throws DataInvalid if two classes differ only in case, a final period or character width, or as 1 and 1.0 do. */
+export function requireDistinctClasses(classes: readonly string[], location: string): void {
+  const pairs = similarPairs(classes);
+  if (pairs.length === 0) return;
+  const found = `the classes ${listText(pairs, namedMax)} look like two spellings of one class`;
+  throw new ThawError('DataInvalid', `${location}: ${found}; use one spelling, or give them clearly different names`);
 }
 
 function similarPairs(classes: readonly string[]): string[] {

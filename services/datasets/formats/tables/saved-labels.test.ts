@@ -85,11 +85,8 @@ test('a folder named like a missing value, such as #REF! or None, is read as a c
   assert.match(warnings.join('\n'), /^"#REF!" \(.*0\.png\), "None" \(.*0\.png\): treated as a class/m);
 });
 
-test('the labels "1" and "1.0" cause a warning that they are read as two classes', async (context) => {
-  assert.match(
-    (await index(context, listed(['1', '1.0', '2']))).warnings.join('\n'),
-    /^"1" and "1\.0": .*two classes/m,
-  );
+test('the labels "1" and "1.0" are refused as two spellings of one class', async (context) => {
+  await assert.rejects(index(context, listed(['1', '1.0', '2'])), { code: 'DataInvalid', message: /"1" and "1\.0"/ });
   assert.deepEqual(ofLabels((await index(context, listed(['a', 'A', 'b', '1', '01']))).warnings), []);
 });
 

@@ -11,7 +11,6 @@ export interface BoxConvention {
   edgesOf(box: TableBox, size: SampleSize): Edges;
   /** The convention in words, for the summary. */
   readonly text: string;
-  readonly warnings: string[];
 }
 
 const titles = {
@@ -25,7 +24,7 @@ const normalizedMax = 1.5;
 /** Number of boxes from which it is no coincidence that the last two numbers always exceed the first two. */
 const conclusiveBoxesMin = 20;
 
-/** Throws DataInvalid if most boxes fit their images in no layout. */
+/** Throws DataInvalid if most boxes fit their images in no layout, or if two layouts fit equally. */
 export async function boxConvention(
   images: readonly (BoxRow & Pick<ListedImage, 'file' | 'embedded'>)[],
   { of }: AnnotationSource,
@@ -68,10 +67,13 @@ export async function boxConvention(
       `${labeled[0]?.location}: ${found}; expected column names that match the numbers, and the images that were annotated`,
     );
   }
-  const isUncertain = next?.misfits === best.misfits && (isNormalized || next.layout !== 'cxcywh');
-  const remedy = 'to choose, name four columns accordingly, or one column bbox_xyxy, bbox_xywh or bbox_cxcywh';
-  const warnings = isUncertain ? [`reading boxes as ${text}, but ${titles[next.layout]} also fits; ${remedy}`] : [];
-  return { edgesOf: edgesAs(best.layout), text: next ? `${text} (inferred from the image sizes)` : text, warnings };
+  const isDecided = (isConclusive && best.layout === 'xyxy') || (!isNormalized && next?.layout === 'cxcywh');
+  if (next?.misfits === best.misfits && !isDecided) {
+    const found = `the boxes fit their images both as ${text} and as ${titles[next.layout]}`;
+    const remedy = 'name four columns accordingly, or one column bbox_xyxy, bbox_xywh or bbox_cxcywh';
+    throw new ThawError('DataInvalid', `${labeled[0]?.location}: ${found}; ${remedy}`);
+  }
+  return { edgesOf: edgesAs(best.layout), text: next ? `${text} (inferred from the image sizes)` : text };
 }
 
 function edgesIn([x = 0, y = 0, third = 0, fourth = 0]: readonly number[], layout: BoxLayout | undefined): Edges {
