@@ -9,7 +9,7 @@ import { gpuFeeding, loaderBytes } from './gpu-feeding.ts';
 import { gpuMemoryBytes } from './gpu-memory.ts';
 import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
-import { stageBytes, trainerNeeds } from './trainer-needs.ts';
+import { fingerprintBytes, stageBytes, trainerNeeds } from './trainer-needs.ts';
 
 const folder = await temporaryFolder({ after });
 before(async () => {
@@ -70,7 +70,9 @@ test('the estimated GPU time increases if a job switches to float32 or unfreezes
 test('only a GPU trainer reserves CPU cores and memory for the data loader', async () => {
   const [cpu, gpu] = [enlarged(await aGpuJob({ gpus: 0 }), 1), await aGpuJob()];
   const extra = (one: PreparedJob) =>
-    one.stages.map((stage) => trainerNeeds(one).memoryBytes - stageBytes(one, stage).memoryBytes);
+    one.stages.map(
+      (stage) => trainerNeeds(one).memoryBytes - fingerprintBytes(one) - stageBytes(one, stage).memoryBytes,
+    );
   assert.deepEqual([trainerNeeds(cpu).processors, extra(cpu), extra(gpu)], [1, [0], [loaderBytes(gpu)]]);
 });
 

@@ -123,8 +123,8 @@ function exportPaths(out: string): string[] {
 }
 
 function recordPaths(out: string): string[] {
-  const { events, logs, broker, givenJob, dataset, coordinator, token } = resultFiles(out);
-  return [events, logs, broker, givenJob, dataset, coordinator, token, ...ownSweepFiles(out)];
+  const { events, logs, broker, givenJob, dataset, fingerprints, coordinator, token } = resultFiles(out);
+  return [events, logs, broker, givenJob, dataset, fingerprints, coordinator, token, ...ownSweepFiles(out)];
 }
 
 /** Removes the checkpoints, other blobs and the saved dataset, which are needed only to resume and can be large. */

@@ -75,20 +75,25 @@ export class PrintIndex {
 
   find(print: Int8Array): Match | null {
     if (print.every((value) => value === 0)) return null;
-    if (!isDetailed(print)) return this.#copyOf(print, limits.strict);
+    const similar = this.#copies.of(print);
+    if (!isDetailed(print)) return this.#copyIn(similar, limits.strict);
     const limit = print.length > sceneValues ? limits.clip : limits.strict;
-    return this.#copyOf(print, limit) ?? this.#copyOf(mirrored(print), limit) ?? this.#sceneOf(print);
+    return (
+      this.#copyIn(similar, limit) ??
+      this.#copyIn(this.#copies.of(mirrored(print)), limit) ??
+      this.#sceneOf(print, similar)
+    );
   }
 
-  #copyOf(print: Int8Array, limit: Limit): Match | null {
-    const neighbors = this.#copies.of(print);
+  #copyIn(neighbors: readonly Neighbor[], limit: Limit): Match | null {
     return matchIn(neighbors, referenceOf(neighbors, this.#size), limit);
   }
 
   /** A scene that occurs with several labels reveals none of them, and one that fills a class is that class's setting. */
-  #sceneOf(print: Int8Array): Match | null {
+  #sceneOf(print: Int8Array, similar: readonly Neighbor[]): Match | null {
     const [{ labels }, scenes] = [this.#options, this.#scenes];
-    const neighbors = scenes?.of(print) ?? [];
+    // Gray scenes all have one hash of colors, so the rows with similar thumbnails are candidates too.
+    const neighbors = scenes?.of(print, similar) ?? [];
     const [nearest] = neighbors;
     if (!labels || !scenes || !nearest) return null;
     const label = labels[nearest.row];

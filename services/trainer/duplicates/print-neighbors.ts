@@ -52,8 +52,8 @@ export class PrintNeighbors {
     this.#distances = new Uint8Array(rows.length);
   }
 
-  /** Returns the rows whose hashes are closest, ordered by their distance. */
-  of(print: Int8Array): Neighbor[] {
+  /** Returns the rows whose hashes are closest, and those of `others`, ordered by their distance. */
+  of(print: Int8Array, others: readonly Pick<Neighbor, 'row'>[] = []): Neighbor[] {
     const [hashes, distances, counts] = [this.#hashes, this.#distances, new Uint32Array(32 * hashWords + 1)];
     const [a = 0, b = 0, c = 0, d = 0] = this.#hashOf(print);
     for (let i = 0; i < distances.length; i++) {
@@ -63,14 +63,15 @@ export class PrintNeighbors {
       distances[i] = distance;
       (counts[distance] as number) += 1;
     }
-    const neighbors: Neighbor[] = [];
+    const rows = new Set<number>();
     for (const [bits, count] of counts.entries()) {
-      for (let left = count, at = -1; left > 0 && neighbors.length < candidatesMax; left--) {
+      for (let left = count, at = -1; left > 0 && rows.size < candidatesMax; left--) {
         at = distances.indexOf(bits, at + 1);
-        const row = this.#rows[at] as number;
-        neighbors.push({ row, distance: this.distance(print, row) });
+        rows.add(this.#rows[at] as number);
       }
     }
+    for (const { row } of others) rows.add(row);
+    const neighbors = Array.from(rows, (row) => ({ row, distance: this.distance(print, row) }));
     return neighbors.sort((one, other) => one.distance - other.distance || one.row - other.row);
   }
 
