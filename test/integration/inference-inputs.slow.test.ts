@@ -126,7 +126,7 @@ describe('inference', { skip: typeof server === 'string' && server }, () => {
       new Set([a, b]),
     );
     await thaw(`label out ${remote}/ranges.csv --to timed --limit 2`);
-    const { count, accuracy } = JSON.parse((await thaw('evaluate out timed.csv --json')).stdout);
+    const { count, accuracy } = JSON.parse((await thaw('evaluate out timed.csv --include-seen --json')).stdout);
     assert.deepEqual([count, accuracy], [2, 1]);
   });
 

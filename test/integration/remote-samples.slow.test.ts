@@ -130,8 +130,9 @@ test('a trainer fetches only its samples from a remote tar archive, with one dir
 
 test('a trainer downloads samples through the coordinator if the data server redirects', async (context) => {
   const { asked, counted, said, readAll, samples } = await served(context, 'elsewhere');
+  const indexing = asked.length;
   await readAll();
-  assert.equal(asked.filter((one) => one.startsWith('coordinator')).length, 1 + samples);
+  assert.equal(asked.slice(indexing).filter((one) => one.startsWith('coordinator')).length, samples);
   assert.ok(counted.bytes > 1_000_000);
   assert.deepEqual(said, []);
 });
