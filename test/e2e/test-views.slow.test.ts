@@ -70,9 +70,11 @@ async function reportOf(file: string, out: string, ...args: readonly string[]): 
   return JSON.parse(await textOf(out, 'report.json')) as Report;
 }
 
-/** Asserts that `thaw evaluate` reproduces the report's test metrics. */
+/** Asserts that `thaw evaluate` reproduces the report's test metrics, which include near-duplicates in an official split. */
 async function assertEvaluateMatches(out: string, { test }: Report): Promise<void> {
-  const { loss, accuracy, microF1, testViews } = JSON.parse(await thaw('evaluate', out, 'test.csv', '--json'));
+  const { loss, accuracy, microF1, testViews } = JSON.parse(
+    await thaw('evaluate', out, 'test.csv', '--include-seen', '--json'),
+  );
   const reported = test as unknown as Readonly<Record<string, number>>;
   assert.deepEqual([accuracy, microF1], [reported.accuracy, reported.microF1]);
   assert.ok(Math.abs(loss - test.loss) < 1e-7, `${loss} and ${test.loss} agree to the last bit of a float32`);
