@@ -1,6 +1,7 @@
 // Builds the manifest for a job's dataset: lists the samples, splits them, and computes each file's digest. Reports
 // problems with the dataset, but decodes no sample.
 
+import path from 'node:path';
 import { type Column, type DigestColumn, TextList } from '@thaw/common/data/columns.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
@@ -18,7 +19,7 @@ import { listWithExtraction } from './extracted-samples.ts';
 import { InputLedger } from './formats/accounting/input-ledger.ts';
 import { unmatchedWarnings, unusedWarnings } from './formats/accounting/unused-warnings.ts';
 import { annotatedClasses } from './formats/annotations/classes/annotated-classes.ts';
-import { classNameWarnings } from './formats/folders/class-names.ts';
+import { classNameWarnings, requireDistinctClasses } from './formats/folders/class-names.ts';
 import type { ReaderOptions } from './formats/sample-format.ts';
 import { misplacedWarnings, missingText, missingWarnings, requireFewMissing } from './formats/tables/missing.ts';
 import { type NumberLabels, readNumbers } from './formats/tables/numbers/number-labels.ts';
@@ -26,11 +27,13 @@ import { type DataSpec, listSamples } from './list-samples.ts';
 import { folderOf, type IndexOptions, locate } from './locate-source.ts';
 import { makeManifest } from './make-manifest.ts';
 import { rejectMissingClass } from './missing-classes.ts';
+import { cachedTextPrints, type ReadRemoteText } from './near-duplicates/read-text-prints.ts';
+import { similarTexts } from './near-duplicates/text-prints.ts';
 import { archivedSamples, archiveWarnings } from './remote/archived-objects.ts';
 import { isInBucket, requireBucketLabels, stampedObjects, withBucketSource } from './remote/bucket-source.ts';
 import { filesOf as remoteFilesOf } from './remote/remote-files.ts';
 import { isOnWeb, listWeb } from './remote/web-source.ts';
-import { seenSamples, trainedSamplesOf } from './sample-keys.ts';
+import { type IdentifiedSamples, seenSamples, trainedSamplesOf } from './sample-keys.ts';
 import type { LabelColumn, ListedSample, SampleList } from './sample-list.ts';
 import { assignSplits, completeReading } from './splits/assign-splits.ts';
 import { requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
@@ -41,7 +44,6 @@ import { hasFileNames, noGrouping } from './splits/likely-groups.ts';
 import { namedCopies } from './splits/named-copies.ts';
 import { groupFolds } from './splits/selection-folds.ts';
 import { type Duplicates, withGroups } from './splits/split-duplicates.ts';
-import { textCopies } from './splits/text-copies.ts';
 import type { BucketFolder } from './storage/bucket-folder.ts';
 import { errorWithAddresses, withAddresses } from './storage/mounts.ts';
 
@@ -106,6 +108,7 @@ export async function findSamples(spec: DataSpec, options: IndexOptions): Promis
   const implausible = labelWarnings(found.listed, spec, reading.labels);
   return {
     ...found,
+    identify: () => identify(found, spec, options),
     reading: withAddresses(reading),
     warnings: withAddresses([
       ...implausible,
@@ -116,11 +119,23 @@ export async function findSamples(spec: DataSpec, options: IndexOptions): Promis
   };
 }
 
+async function identify(found: ListedSamples, { of }: DataSpec, options: IndexOptions): Promise<IdentifiedList> {
+  const { listed, root, remote, bucket } = found;
+  const files = await found.filesOf();
+  if (!of.canBeInline) return { listed, samples: listed, files: [files] };
+  const readRemote: ReadRemoteText | undefined =
+    remote &&
+    (({ file, offset, bytes }) =>
+      remote.read({ path: bucket?.objectPath(file) ?? path.relative(root, file), offset, bytes }));
+  const textPrints = await cachedTextPrints(listed, { ...options, files, readRemote });
+  return { listed, samples: listed, files: [files], textPrints };
+}
+
 type ListOptions = IndexOptions & Pick<ReaderOptions, 'ledger'>;
 
 /** Makes the manifest of listed samples. Throws SourceNotFound or DataInvalid. */
 export async function indexFound(
-  { listed, location, format, root, reading, warnings, filesOf, remote, bucket, areParts, arePairs }: FoundSamples,
+  { listed, location, format, root, reading, warnings, identify, remote, bucket, areParts, arePairs }: FoundSamples,
   spec: DataSpec,
 ): Promise<IndexedDataset> {
   const { split, labels = 'classes' } = spec;
@@ -130,19 +145,22 @@ export async function indexFound(
   if (hasClasses) requireClasses(labelClasses, listed, location);
   const divide = (duplicates?: Duplicates, wasSeen?: readonly boolean[]) => {
     const assigned = assignSplits(listed, { ...spec, duplicates, wasSeen });
-    const { sets } = assigned;
+    const { sets, groupConflict } = assigned;
+    if (groupConflict) throw new ThawError('DataInvalid', `${field}: ${location}: ${groupConflict}`);
     requireSamples(listed, { ...assigned, split });
     const tags = labelRules(labels).stored === 'classSet' ? collectTags(listed, sets, location) : null;
     const classWarnings = hasClasses ? requireTrainSamples(listed, sets) : (tags?.warnings ?? []);
     const classes = hasClasses ? labelClasses : (tags?.classes ?? annotatedClasses(listed, sets, { labels, location }));
+    requireDistinctClasses(classes, `${field}: ${location}`);
     const labelsRead = readLabels(listed, { labels, classes });
     return { assigned, classWarnings, classes, labelsRead };
   };
   // The first split validates the listing before any file is hashed.
   const provisional = divide();
-  const files = await filesOf();
-  const duplicates = duplicatesIn(listed, files, spec);
-  const wasSeen = seenIn(listed, files, spec);
+  const identified = await identify();
+  const [files] = identified.files;
+  const duplicates = duplicatesIn(identified, spec);
+  const wasSeen = seenIn(identified, spec);
   const { assigned, classWarnings, classes, labelsRead } =
     duplicates?.size || wasSeen ? divide(duplicates, wasSeen) : provisional;
   const { sets } = assigned;
@@ -166,23 +184,31 @@ export async function indexFound(
     warnings: withAddresses([...listingWarnings, ...skipWarnings, ...fileWarnings]),
     listingWarnings: withAddresses(listingWarnings),
     labelForm: listed.labelForm,
-    trainedSamples: trainedSamplesOf({ listed, samples: listed, files: [files] }, { ...spec, ...assigned, manifest }),
+    trainedSamples: trainedSamplesOf(identified, { ...spec, ...assigned, manifest }),
     ...(remote && { remote }),
     ...(areParts && { areParts }),
     ...(arePairs && { arePairs }),
   };
 }
 
-export interface FoundSamples {
-  readonly listed: SampleList;
+export interface FoundSamples extends ListedSamples {
   readonly reading: DataReading;
+  /** Returns the files' digests or stamps, and the fingerprints of texts. Called only after the listing is validated. */
+  readonly identify: () => Promise<IdentifiedList>;
+}
+
+interface IdentifiedList extends IdentifiedSamples {
+  readonly files: readonly [FileDigestColumn | StampedFiles];
+}
+
+interface ListedSamples {
+  readonly listed: SampleList;
   /** Path or URL of the dataset, for messages. */
   readonly location: string;
   readonly format: DataFormat;
   /** Folder that the manifest's relative paths start from. */
   readonly root: string;
   readonly warnings: readonly string[];
-  /** Returns the files' digests or stamps. Called only after the listing is validated. */
   readonly filesOf: () => Promise<FileDigestColumn | StampedFiles>;
   readonly remote?: RemoteFiles;
   /** The folder with the samples' objects, if they are in a bucket. */
@@ -191,7 +217,7 @@ export interface FoundSamples {
   readonly arePairs?: true | undefined;
 }
 
-async function findLocalSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
+async function findLocalSamples(spec: DataSpec, options: ListOptions): Promise<ListedSamples> {
   const main = await locate(spec.source, 'spec.data.source', options);
   const { format, samples: listed, warnings, written, areParts, arePairs } = await listAt(spec, main, options);
   const root = await folderOf(main);
@@ -219,7 +245,7 @@ function listAt(spec: DataSpec, main: string, options: ListOptions) {
   );
 }
 
-async function findBucketSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
+async function findBucketSamples(spec: DataSpec, options: ListOptions): Promise<ListedSamples> {
   requireBucketLabels(spec.source, spec.labels);
   const mount = { ...options, field, isFile: spec.format === 'csv' && !spec.source.endsWith('/') };
   return withBucketSource(spec.source, mount, async (location, bucket) => {
@@ -238,34 +264,32 @@ async function findBucketSamples(spec: DataSpec, options: ListOptions): Promise<
   });
 }
 
-async function findWebSamples(spec: DataSpec, options: ListOptions): Promise<Omit<FoundSamples, 'reading'>> {
-  const { samples, looked, ...found } = await listWeb(spec, options);
+async function findWebSamples(spec: DataSpec, options: ListOptions): Promise<ListedSamples> {
+  const { samples, ...found } = await listWeb(spec, options);
   samples.mergeEquivalentNames();
-  return { ...found, listed: samples, filesOf: async () => looked };
+  return { ...found, listed: samples };
 }
 
 /** Returns the samples that are copies of each other, by their contents or names; undefined if none are known. */
 export function duplicatesIn(
-  listed: SampleList,
-  files: FileDigestColumn | StampedFiles,
+  { listed, files: [files], textPrints }: IdentifiedList,
   { of, split }: Pick<DataSpec, 'of' | 'split'>,
 ): Duplicates | undefined {
   // The time ranges of one file have its name, and stay together anyway.
   const trustsNames = hasFileNames(listed, of) && !listed.timeRanges && hashSplitOf(split).group !== noGrouping;
   return withGroups(exactDuplicates(listed, files), [
-    ...(of.canBeInline && !('stamps' in files) ? textCopies(listed, files) : []),
+    ...(textPrints ? similarTexts(textPrints).map((pair) => pair.map((row) => listed.ids.at(row) as string)) : []),
     ...(trustsNames ? namedCopies(listed) : []),
   ]);
 }
 
-/** Returns whether each sample is among the keys in `seen`; undefined without such keys. */
+/** Returns whether each sample is among those in `seen`; undefined without such a record. */
 export function seenIn(
-  listed: SampleList,
-  files: FileDigestColumn | StampedFiles,
+  identified: IdentifiedSamples,
   { seen, of, split }: Pick<DataSpec, 'seen' | 'of' | 'split'>,
 ): boolean[] | undefined {
   const isGrouped = hashSplitOf(split).group !== noGrouping;
-  return seen && seenSamples({ listed, samples: listed, files: [files] }, seen, isGrouped ? of : null);
+  return seen && seenSamples(identified, seen, isGrouped ? of : null);
 }
 
 /** Returns the samples with equal bytes and time ranges. */
@@ -299,7 +323,7 @@ function unreadWarnings({ bytes, isFromServer }: StampedFiles): string[] {
   const all = bytes.reduce((sum, one) => sum + one, 0);
   return [
     `${bytes.length} files (${bytesText(all)}) are too large to hash before training: they are identified by name, ` +
-      'size and modification time, and are not checked for duplicates across splits or classes',
+      'size and modification time, and are not checked for duplicates across classes',
   ];
 }
 

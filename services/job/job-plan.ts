@@ -99,6 +99,8 @@ export interface JobPlan extends BadSampleLimit {
   readonly repeat?: RepeatPlan;
   /** Where this run pauses, to be resumed later; absent if it runs to completion. */
   readonly pause?: PausePoint;
+  /** Set if a stage has `onWorse: keep`, so a language model is exported even if its test loss has risen. */
+  readonly keepsWorseModel?: true;
   /** Set by `--finish`: the run ends where it has stopped. */
   readonly isToFinish?: true;
   /** With `--finish`: the last epoch that was shown as the best. It is repeated if the checkpoint precedes it. */
@@ -236,6 +238,7 @@ export interface PlanArtifacts {
   readonly weights: readonly string[];
   /** The trained tensors of the served model, as a state; absent where there is none to test. */
   readonly served?: string;
+  readonly earlierPrints?: string;
   /** Folder that the manifest's relative paths start from. */
   readonly dataRoot: string;
   /** The folder or bucket of `trainers.cache.shared`; absent if features are shared through the coordinator's cache. */

@@ -78,6 +78,8 @@ export interface ResultFiles {
   readonly dataset: string;
   /** The record of the training samples, from the start of the run on. */
   readonly savedSamples: string;
+  /** The fingerprints of the training samples. */
+  readonly fingerprints: string;
   /** The raw test statistics of one cross-validation fold. */
   readonly testedFold: string;
   /** The trained tensors of a served run, which later runs use to test it again. */
@@ -148,6 +150,7 @@ function filesIn(out: string, modelFolder: string): ResultFiles {
     givenJob: path.join(out, '.thaw', 'given-job.json'),
     dataset: path.join(out, '.thaw', 'dataset'),
     savedSamples: path.join(out, '.thaw', 'dataset', 'samples.json'),
+    fingerprints: path.join(out, '.thaw', 'fingerprints'),
     testedFold: path.join(out, '.thaw', 'tested-fold.json'),
     trained: path.join(out, '.thaw', 'trained.safetensors'),
     usedPacks: path.join(out, '.thaw', 'used-packs.txt'),

@@ -54,9 +54,16 @@ export interface DataOptions extends WithDownloadListener, ListingResources {
 
 const namesShownMax = 8;
 
+interface LeftOut {
+  readonly seen: number;
+  readonly newClasses: number;
+  /** Images and clips that turn out to be near-duplicates of training samples when they are decoded; absent if none does. */
+  readonly nearDuplicates?: number;
+}
+
 export interface LabeledData extends LabeledSamples, SampleChoice {
   /** The number of samples that are left out, if any: those that the model has seen, and those of new classes. */
-  readonly leftOut?: { readonly seen: number; readonly newClasses: number };
+  readonly leftOut?: LeftOut;
   /** Set where the samples are parts of one text. */
   readonly areParts?: true;
   /** The number of listed samples that are missing or invalid, and the classes of the missing ones; absent if none is. */
@@ -137,10 +144,11 @@ async function labeledDataAt(location: string, options: DataOptions): Promise<La
   const count = missing.size + (choice.split ? 0 : column.missing.length + column.lacking.length);
   const lostClasses = (losesClasses(kind) ? listed : [])
     .filter(({ id }) => missing.has(id))
-    .flatMap((one) => (one.regions ? annotatedNames(one, column.annotationClasses) : [one.label]));
+    .flatMap((one) => (one.regions ? annotatedNames(one, column.annotationClasses) : [one.label]))
+    .concat(choice.split ? [] : column.missingClasses);
   return {
     ...choice,
-    ...(count > 0 && { skipped: { count, classes: lostClasses } }),
+    ...(count + lostClasses.length > 0 && { skipped: { count, classes: lostClasses } }),
     ...(samples.length < scored.length && { leftOut }),
     ids: sorted.map(({ id }) => id),
     files: sorted.map(({ file }) => file),

@@ -21,7 +21,11 @@ function settingFiles(files: ResultFiles): string[] {
 }
 
 /** Opens the output folder at a path or an s3:// address. Throws as openTrainedModel() does, or the errors of a bucket. */
-export async function openModelAt(context: InferenceContext, out: string): Promise<TrainedModel> {
+export async function openModelAt(
+  context: InferenceContext,
+  out: string,
+  { needsFingerprints = false } = {},
+): Promise<TrainedModel> {
   const { world, scratch } = context;
   if (!isBucketAddress(out)) return openTrainedModel(path.resolve(world.cwd, out), world);
   const files = await layoutInBucket(context, out);
@@ -30,10 +34,12 @@ export async function openModelAt(context: InferenceContext, out: string): Promi
     throw new ThawError('SourceNotFound', `${out}: found no inference.json or report.json; ${expected}`);
   }
   const folder = path.join(scratch, 'trained-model');
-  await makeFolder(path.join(folder, files.modelFolder)).catch(failStorage(folder, `downloading ${out}`));
-  for (const name of [...settingFiles(files), ...(await weightFiles(context, out, files))]) {
+  const optional = needsFingerprints ? [files.fingerprints] : [];
+  for (const name of [...settingFiles(files), ...optional, ...(await weightFiles(context, out, files))]) {
     const object = await objectAt(context, out, name);
-    if (object) await copyObject(object, path.join(folder, name));
+    if (!object) continue;
+    await makeFolder(path.join(folder, path.dirname(name))).catch(failStorage(folder, `downloading ${out}`));
+    await copyObject(object, path.join(folder, name));
   }
   return openTrainedModel(folder).catch((cause: unknown) => {
     if (!(cause instanceof ThawError)) throw cause;
