@@ -116,7 +116,7 @@ async function keepModel(run: string, out: string): Promise<void> {
   const { previousModel } = resultFiles(out);
   if (await pathExists(resultFiles(previousModel).report)) await removePreviousModel(out);
   // The report comes last, so that the next claim completes an interrupted move.
-  for (const file of exportPaths('').reverse()) {
+  for (const file of [resultFiles('').fingerprints, ...exportPaths('').reverse()]) {
     if (!(await pathExists(path.join(run, file)))) continue;
     await makeFolder(path.dirname(path.join(previousModel, file)));
     await rename(path.join(run, file), path.join(previousModel, file));
