@@ -53,13 +53,13 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       accumulates: true,
     },
     'large-lora': {
-      summary: "Kinds of step and compact copies at the main job's batch, in PyTorch",
+      summary: 'Kinds of step and compact copies in a large job, in PyTorch',
       note: 'Takes minutes on a GPU, and a day on a CPU. Results accumulate.',
       options: {
         sizes: '48000 (training clips)',
         methods: 'all, such as synchronous,overlapped,local',
         passes: '3 (seeds)',
-        python: 'PROGRAM (has PyTorch and transformers; default: pinned packages)',
+        python: 'PROGRAM (with transformers; default: pinned packages)',
         folder: 'PATH (keeps the clips)',
       },
       load: async () => (await import('./quality/large-lora.ts')).benchLargeLora,
@@ -153,11 +153,11 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./compile/roofline.ts')).benchRoofline,
     },
     'gpu-step': {
-      summary: "The main job's LoRA step vs. eager and compiled PyTorch, on a GPU",
+      summary: 'The LoRA step vs. eager and compiled PyTorch, on a GPU',
       note: 'Needs an NVIDIA GPU with 40 GB. Results accumulate.',
       options: {
         methods: 'fusedAttention,bfloat16,off,eager,compiled',
-        python: 'PROGRAM (has PyTorch, transformers and PEFT; default: pinned packages)',
+        python: 'PROGRAM (with PEFT; default: pinned packages)',
       },
       accumulates: true,
       load: async () => (await import('./compile/gpu-step.ts')).benchGpuStep,
@@ -224,7 +224,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       summary: 'CPU time per clip with compact copies vs. without',
       options: {
         datasets: 'a folder of MP4 videos (required without --cases)',
-        cases: 'tiny: moving digits instead, with shared ffmpeg runs vs. one clip per run',
+        cases: 'tiny (moving digits: shared ffmpeg runs vs. one clip per run)',
         passes: '5',
       },
       fileSuffix: ({ cases }) => (cases ? '-tiny' : ''),

@@ -152,7 +152,10 @@ describe('a coordinator', () => {
     assert.deepEqual(await markOf('served'), ['served', 'Running', process.pid]);
     const read = async (url: string) => (await fetch(url, { headers: { connection: 'close' } })).text();
     assert.match(await read(`http://${pageAddress}/`), /no valid token/);
-    assert.match(await read(pageUrl(String(pageAddress), await readToken(path.join(folder, 'served')))), /<h1>tiny<\/h1>/);
+    assert.match(
+      await read(pageUrl(String(pageAddress), await readToken(path.join(folder, 'served')))),
+      /<h1>tiny<\/h1>/,
+    );
     assert.match(await read(`http://${metricsAddress}/metrics`), /finetunejob="tiny"/);
     const viewer = connectJobs(viewListen, { certificates: null, token: null });
     await logged(viewer, 'jobStarted').finally(() => viewer.close());

@@ -1,7 +1,7 @@
 // Resolves a job's model: its head, adapters, dropout and loss.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { shownSource } from '@thaw/common/text/without-secrets.ts';
+import { shownSource } from '@thaw/common/errors/without-secrets.ts';
 import { chosenRates } from '@thaw/graph/dropout.ts';
 import { poolingsFor } from '@thaw/graph/head-search/clip-pooling.ts';
 import type { Loss } from '@thaw/graph/output-spec.ts';

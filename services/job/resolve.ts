@@ -3,8 +3,8 @@
 import { badSampleLimitOf } from '@thaw/common/data/bad-sample-limit.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { shownSource } from '@thaw/common/errors/without-secrets.ts';
 import { bytesOfQuantity } from '@thaw/common/text/byte-quantity.ts';
-import { shownSource } from '@thaw/common/text/without-secrets.ts';
 import { type Optimizer, type ResolvedStage, regularStages } from '@thaw/schedule/resolved-stage.ts';
 import { defaultCopyRecipe } from '@thaw/tasks/modalities/clips/copies/copy-recipe.ts';
 import { type TestViews, viewCount } from '@thaw/tasks/modalities/test-views.ts';

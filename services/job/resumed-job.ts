@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { badSampleLimitOf } from '@thaw/common/data/bad-sample-limit.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { shownSource } from '@thaw/common/text/without-secrets.ts';
+import { shownSource } from '@thaw/common/errors/without-secrets.ts';
 import { correctedStages, type EditedRun } from './corrected-stages.ts';
 import { correctableText, optimizerKind, withoutCorrections } from './corrections.ts';
 import { type Difference, differences } from './differences.ts';

@@ -70,12 +70,12 @@ it('the secret is only in the job file that a resume needs', async () => {
 it('other users cannot enter the output folder', async () => assert.equal((await stat(at('out'))).mode & 0o77, 0));
 
 it('the model folder and the card have no sample names or local paths, and are all that prediction needs', async () => {
-  await mkdir(at('shared'));
-  for (const name of ['model', 'README.md']) await cp(at('out', name), at('shared', name), { recursive: true });
+  await mkdir(at('given'));
+  for (const name of ['model', 'README.md']) await cp(at('out', name), at('given', name), { recursive: true });
   assert.notDeepEqual(await filesWith(sampleName, at('out')), []);
-  for (const word of [sampleName, cwd]) assert.deepEqual(await filesWith(word, at('shared')), []);
+  for (const word of [sampleName, cwd]) assert.deepEqual(await filesWith(word, at('given')), []);
   const expected = await predict('out');
-  for (const model of ['shared', 'shared/model']) assert.equal(await predict(model), expected);
+  for (const model of ['given', 'given/model']) assert.equal(await predict(model), expected);
 });
 
 it('--overwrite keeps the earlier model until the new run has succeeded', async () => {

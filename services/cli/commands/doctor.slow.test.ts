@@ -38,10 +38,7 @@ it('thaw doctor lists every component with its version on a complete installatio
   const expected: readonly (readonly [string, RegExp])[] = [
     ['Node', /^2\d\.\d+/],
     ['npm packages', /^\d+ packages, matching/],
-    [
-      'TensorFlow engine',
-      /^tensorflow 2\.\d+\.\d+, tfjs 4\.22\.0, node \d+\.\d+\.\d+, sharp .*, oneDNN on, CPU features: /,
-    ],
+    ['TensorFlow engine', /^tensorflow 2\.\d+\.\d+, tfjs 4\.22\.0, node \d+\.\d+\.\d+, sharp .*, CPU features: /],
     ['wasm engine', /^tfjs-backend-wasm 4\.22\.0, node .*, wasm simd \w+; /],
     ['GPU', /./],
     ['nats-server', /^2\.\d+\.\d+ in \/.*nats-server \(needed: 2\.10\.4 or newer\)$/],

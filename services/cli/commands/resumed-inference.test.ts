@@ -90,7 +90,8 @@ for (const [command, name, files] of [
       const { computed, status } = await thaw(context, `${command} ${folder}/${name}`, { s3 });
       assert.deepEqual([computed, status, left()], [90 - 64, 0, []]);
       assert.deepEqual(bucket.objects.get(name) ?? (await read(`${folder}/${name}`)), await read(calm));
-      assert.equal(bucket.objects.size || (await readdir(path.join(cwd, folder))).length, files);
+      const written = bucket.objects.size > 0 ? [...bucket.objects.keys()] : await readdir(path.join(cwd, folder));
+      assert.equal(written.filter((file) => file !== '.thaw-outputs').length, files);
     });
   }
 }
@@ -222,7 +223,7 @@ for (const line of ['predict out images --csv s3://data/g.csv', 'embed out image
 it('a prediction with an unreadable sample keeps its results until that sample is read', async (context) => {
   assert.equal((await thaw(context, 'predict out images --csv gap/a.csv', { corrupt: /circle.000/ })).status, 1);
   const { computed, status } = await thaw(context, 'predict out images --csv gap/a.csv');
-  assert.deepEqual([computed, status, await readdir(path.join(cwd, 'gap'))], [1, 0, ['a.csv']]);
+  assert.deepEqual([computed, status, await readdir(path.join(cwd, 'gap'))], [1, 0, ['.thaw-outputs', 'a.csv']]);
 });
 
 it('a model in a bucket continues the results of its local copy', async (context) => {

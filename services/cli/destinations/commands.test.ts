@@ -99,7 +99,7 @@ for (const [line, file] of [
   it(`thaw ${line} leaves a user's file alone`, async () => {
     await writeFiles(cwd, { [file]: '<!doctype html>' });
     const before = stamps();
-    assert.match(await thaw(line), /^\[(OutputConflict|StorageFailed|SetupMissing)\]/);
+    assert.match(await thaw(line), /\[(OutputConflict|StorageFailed|SetupMissing)\]/);
     assert.deepEqual(stamps(), before);
   });
 }

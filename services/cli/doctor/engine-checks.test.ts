@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { mkdir, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { engineUnavailableReason } from '../../setup/engine.mjs';
 import { chosenTensorflow, engineDirectory, platformName } from '../../setup/locations.mjs';
@@ -12,15 +11,13 @@ import { checkEngines, checkImageEngines } from './engine-checks.ts';
 
 const env = { PATH: '/nowhere', THAW_TENSORFLOW_GPU: '0' };
 
-for (const [said, cpuFeatures, found] of [
-  ['oneDNN custom operations are on.\n', 'avx2', '2.19, oneDNN on, CPU features: avx2'],
-  ['loaded\n', '', '2.19, oneDNN off, CPU features: unknown'],
+for (const [cpuFeatures, found] of [
+  ['avx2', '2.19, CPU features: avx2'],
+  ['', '2.19, CPU features: unknown'],
 ] as const) {
   it(`thaw doctor describes the TensorFlow build as "${found}"`, async (context) => {
-    const models = scriptedModels(context, {
+    scriptedModels(context, {
       async describe() {
-        models.at(-1)?.stderr.write(said);
-        await turn();
         return { description: { engineClass: { version: '2.19', cpuFeatures } as never, withoutGpu: null } };
       },
     });

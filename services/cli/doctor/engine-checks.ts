@@ -58,10 +58,10 @@ async function checkTensorflow(env: NodeJS.ProcessEnv): Promise<[Check, ...Check
 async function loadTensorflow(env: NodeJS.ProcessEnv, advice: string): Promise<[Check, ...Check[]]> {
   const gpus = listGpus(env);
   try {
-    const { engineClass, oneDnn, findsCudaLibraries, ...gpuFindings } = await describeEngine('tensorflow', env);
+    const { engineClass, findsCudaLibraries, ...gpuFindings } = await describeEngine('tensorflow', env);
     const { version, cpuFeatures, device } = engineClass;
     const cpu = device === 'GPU' ? '' : `, CPU features: ${cpuFeatures || 'unknown'}`;
-    const found = `${version}, oneDNN ${oneDnn ? 'on' : 'off'}${cpu}`;
+    const found = `${version}${cpu}`;
     return [
       { part: enginePart, state: 'ok', found },
       ...checkCudaLibraries(findsCudaLibraries, advice),

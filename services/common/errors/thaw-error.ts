@@ -2,8 +2,8 @@
 // contains the same facts as fields for logs and tests.
 
 import { storageProblem } from '../../setup/storage-problem.mjs';
-import { withoutUrlSecrets } from '../text/without-secrets.ts';
 import { type ErrorCode, errorCatalogue } from './catalogue.ts';
+import { withoutUrlSecrets } from './without-secrets.ts';
 
 /**
  * Length limits for one line and for a whole message. Messages include user values of any length, and end up in logs

@@ -62,15 +62,19 @@ it('claimOutput rejects an unfinished run of the same job, and suggests --resume
   assert.deepEqual(await readdir(out), ['.thaw']);
 });
 
-it('overwriting a run deletes its result files', async () => {
+it('overwriting a run deletes its result files, but keeps its model until the new run has succeeded', async () => {
   await claimOutput(out, claim);
   // Trackers know by the uid what is theirs, and remove the rest themselves.
-  const { modelFolder, jobMark, blobs, tensorboard, mlflow, dataset, ...files } = resultFiles(out);
+  const { modelFolder, jobMark, blobs, tensorboard, mlflow, dataset, previousModel, ...files } = resultFiles(out);
   for (const file of [...Object.values(files), ...ownSweepFiles(out)]) {
     await mkdir(path.dirname(file), { recursive: true });
     await writeFile(file, 'old');
   }
   await claimOutput(out, { ...claim, uid: '01B', overwrite: true });
+  await claimOutput(out, { ...claim, uid: '01C', overwrite: true });
+  const kept = resultFiles(previousModel);
+  for (const file of [kept.report, kept.graph, kept.labels]) assert.equal(await readFile(file, 'utf8'), 'old');
+  await writeJobMarker(out, { ...claim, pid: null, state: 'Succeeded' });
   const left = await readdir(out, { recursive: true });
   assert.deepEqual(left.sort(), ['.thaw', '.thaw/blobs', '.thaw/job.json']);
 });

@@ -145,8 +145,8 @@ function exportPaths(out: string): string[] {
 }
 
 function recordPaths(out: string): string[] {
-  const { events, logs, broker, givenJob, dataset, fingerprints, coordinator, token } = resultFiles(out);
-  return [events, logs, broker, givenJob, dataset, fingerprints, coordinator, token, ...ownSweepFiles(out)];
+  const { events, logs, broker, givenJob, dataset, fingerprints, usedPacks, coordinator, token } = resultFiles(out);
+  return [events, logs, broker, givenJob, dataset, fingerprints, usedPacks, coordinator, token, ...ownSweepFiles(out)];
 }
 
 /** Removes the checkpoints, other blobs and the saved dataset, which are needed only to resume and can be large. */

@@ -10,16 +10,16 @@ import { recordingPacks, removeOwnPacks } from './used-packs.ts';
 
 test("a job's packs are deleted with the last job that has used their rows", async (context) => {
   const folder = await temporaryFolder(context);
-  const [root, first, second] = ['features', 'jobs/a', 'jobs/b'].map((name) => path.join(folder, name));
+  const [root, first, second] = [`${folder}/features`, `${folder}/jobs/a`, `${folder}/jobs/b`];
   for (const out of [first, second]) await mkdir(path.join(out, '.thaw'), { recursive: true });
   const store = packFolder(root, () => 1e9);
   const level = aLevel('a');
-  const [own, shared, unrecorded] = [1, 2, 3].map((number) => aPack(level, number));
+  const [own, shared, unrecorded] = [aPack(level, 1), aPack(level, 2), aPack(level, 3)];
   await store.write(level, unrecorded);
   for (const pack of [own, shared]) await recordingPacks(store, first).write(level, pack);
   await recordingPacks(store, second).read(level, [indexRange(level, own.name), rowRange(level, shared.name, 0)]);
   await removeOwnPacks(first, root);
-  assert.deepEqual((await store.list(level)).sort(), [shared.name, unrecorded.name].sort());
+  assert.deepEqual((await store.list(level)).toSorted(), [shared.name, unrecorded.name].sort());
   await rm(first, { recursive: true });
   await removeOwnPacks(second, root);
   assert.deepEqual(await store.list(level), [unrecorded.name]);

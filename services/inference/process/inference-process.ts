@@ -71,11 +71,6 @@ export interface Inference {
   generate(request: TextRequest, notify: (notice: Notice) => void, signal?: AbortSignal): Promise<GeneratedText>;
 }
 
-export interface EngineDescription extends DescribedEngine {
-  /** Whether the engine uses oneDNN, according to TensorFlow's startup log. */
-  readonly oneDnn: boolean;
-}
-
 /**
  * Opens a model for `work`, and always terminates the process afterward. Rethrows the process's errors. `abortSignal`
  * terminates it immediately, even while the model is loading.
@@ -125,10 +120,10 @@ export function withEmbedder<T>(
 }
 
 /** Describes an engine. Throws SetupMissing or EngineUnavailable. */
-export function describeEngine(engine: EngineKind, env: NodeJS.ProcessEnv): Promise<EngineDescription> {
-  return withProcess({ env, weights: new Map() }, async ({ call, stderr }) => {
+export function describeEngine(engine: EngineKind, env: NodeJS.ProcessEnv): Promise<DescribedEngine> {
+  return withProcess({ env, weights: new Map() }, async ({ call }) => {
     const { description } = await call({ kind: 'describe', engine }, 'described');
-    return { ...description, oneDnn: /oneDNN custom operations are on/.test(stderr()) };
+    return description;
   });
 }
 
@@ -184,7 +179,6 @@ interface ProcessClient {
   readonly ended: Promise<never>;
   /** Stops the current text generation. */
   stop(): void;
-  stderr(): string;
 }
 
 interface ProcessOptions extends Lending {
@@ -282,7 +276,6 @@ function processClient(child: ChildProcess, lending: Lending, givenUp: AbortSign
   });
   return {
     ended,
-    stderr: () => stderr,
     stop: () => void child.send({ kind: 'stop' } satisfies ToInference, () => undefined),
     async call(request, expected, notify) {
       const reply = await replyTo(request, notify);

@@ -186,10 +186,10 @@ it("the model card's example code applies the output activation or decoding that
   assert.doesNotMatch(detector, /Use in other frameworks/);
 });
 
-it("a chat model's model card shows example replies from before and after training", () => {
+it("a model card has the report's tables, but none of its test prompts", () => {
   const completions = [{ prompt: 'Who?', before: 'the', after: 'Ada' }];
   const tables = [{ title: 'By size', columns: ['size', 'AP'], rows: [['small', 5]] }];
   const card = cardOf({}, { task: 'chat', completions, test: { ...usual.report.test, tables } });
-  assert.deepEqual(paragraph(card, '| test question').slice(2), ['| Who? | the | Ada |']);
+  assert.doesNotMatch(card, /Who\?|Ada/);
   assert.deepEqual(paragraph(card, '| size'), ['| size | AP |', '| --- | --- |', '| small | 5 |']);
 });

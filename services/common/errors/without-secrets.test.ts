@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ThawError } from '../errors/thaw-error.ts';
+import { ThawError } from './thaw-error.ts';
 import { shownSource } from './without-secrets.ts';
 
 for (const [message, shown] of [
