@@ -1,7 +1,7 @@
 // The CLI's entry point. It reads the environment, registers the commands and prints their errors. Exit statuses: 0
 // success, 1 failure, 2 usage error, 130 interrupted by the user.
 
-import { prepareCacheDirectory } from '@thaw/common/environment/cache-directory.ts';
+import { protectCacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { allCommands } from './program/all-commands.ts';
@@ -12,7 +12,7 @@ import { runCommandLine } from './program/run-command-line.ts';
 import { watchProcess } from './program/watch-process.ts';
 
 const { world, status } = processWorld(process, process.env);
-prepareCacheDirectory(process.env);
+protectCacheDirectory(process.env);
 configureNetwork(networkEnvironment(process.env));
 watchProcess(process, world);
 const program = allCommands(world);

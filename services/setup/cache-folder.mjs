@@ -1,6 +1,6 @@
-// Locates and creates the cache folder, for setup and all programs.
+// Locates and protects the cache folder, for setup and all programs.
 
-import { chmodSync, existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
+import { chmodSync, readdirSync, statSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 
@@ -23,21 +23,20 @@ function homeFolder() {
 }
 
 /**
- * Creates the cache folder and makes it private, because it has copies of the samples. A THAW_CACHE that already has
+ * Makes the cache folder private, because it has copies of the samples. A THAW_CACHE that already has
  * files may be a folder with other uses, and keeps its permissions.
  * @param {NodeJS.ProcessEnv} env
  */
-export function prepareCacheDirectory(env) {
+export function protectCacheDirectory(env) {
   const folder = cacheDirectory(env);
   try {
-    if (env.THAW_CACHE && existsSync(folder) && readdirSync(folder).length > 0) return;
-    mkdirSync(folder, { recursive: true });
-    makePrivate(folder);
+    if (!env.THAW_CACHE || readdirSync(folder).every((name) => name === lockName)) makePrivate(folder);
   } catch {
-    // A command that needs the cache reports why it cannot write there.
+    // Setup has not created it yet.
   }
 }
 
+export const lockName = 'set-up.lock';
 const setgid = 0o2000;
 const sticky = 0o1000;
 

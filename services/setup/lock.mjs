@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { mkdir, readlink, rm, symlink } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
+import { lockName } from './cache-folder.mjs';
 import { SetupError } from './run.mjs';
 import { storageProblem } from './storage-problem.mjs';
 
@@ -22,7 +23,7 @@ export async function withLock(directory, work) {
       storageProblem(error, { path: directory }) ?? `${directory} cannot be created: ${error.message}`,
     );
   });
-  const file = path.join(directory, 'set-up.lock');
+  const file = path.join(directory, lockName);
   await waitForLock(file);
   try {
     await work();

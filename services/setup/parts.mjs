@@ -2,7 +2,7 @@
 // atomically, so an interrupted setup resumes with the missing ones.
 
 import { existsSync } from 'node:fs';
-import { prepareCacheDirectory } from './cache-folder.mjs';
+import { protectCacheDirectory } from './cache-folder.mjs';
 import { engineUnavailableReason, fetchEngine, isEngineInstalled } from './engine.mjs';
 import { fetchFfmpeg } from './ffmpeg.mjs';
 import { cacheDirectory, cachedFfmpeg, chosenTensorflow, natsServerPath, natsServerVersion } from './locations.mjs';
@@ -58,8 +58,8 @@ function withCuda(env) {
 export async function fetchMissing(names, env, timed) {
   const missing = () => names.map((name) => parts[name]).filter((part) => !part.isThere(env));
   if (missing().length === 0) return;
-  prepareCacheDirectory(env);
   await withLock(cacheDirectory(env), async () => {
+    protectCacheDirectory(env);
     for (const part of missing()) await timed(part.what(env), () => part.fetch(env));
   });
 }

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { cacheDirectory as setUpCacheDirectory } from '../../setup/locations.mjs';
-import { cacheDirectory, prepareCacheDirectory } from './cache-directory.ts';
+import { cacheDirectory, protectCacheDirectory } from './cache-directory.ts';
 
 const home = path.join(os.homedir(), '.cache', 'thaw');
 
@@ -49,13 +49,14 @@ for (const [what, variable, before, after] of [
     const env = { [variable]: await temporaryFolder(context) };
     await mkdir(path.join(cacheDirectory(env), 'samples'), { recursive: true });
     await chmod(cacheDirectory(env), before);
-    prepareCacheDirectory(env);
+    protectCacheDirectory(env);
     assert.equal((await stat(cacheDirectory(env))).mode & 0o7777, after);
   });
 }
 
-test('a new THAW_CACHE is private', async (context) => {
+test('an empty THAW_CACHE becomes private', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'cache');
-  prepareCacheDirectory({ THAW_CACHE: folder });
+  await mkdir(folder, 0o755);
+  protectCacheDirectory({ THAW_CACHE: folder });
   assert.equal((await stat(folder)).mode & 0o777, 0o700);
 });

@@ -1,4 +1,4 @@
 // The cache folder, for files that can be regenerated or downloaded again: blobs, examples and installed components.
 
-export { makePrivate, prepareCacheDirectory } from '../../setup/cache-folder.mjs';
+export { makePrivate, protectCacheDirectory } from '../../setup/cache-folder.mjs';
 export { cacheDirectory } from '../../setup/locations.mjs';
