@@ -139,8 +139,11 @@ async function predictTiny({ out, images, prepared }: TinyResult, folder: string
   const { kerasH5, kerasArchive, modelFolder } = resultFiles(out);
   assert.deepEqual((await readdir(modelFolder)).sort(), [
     'graph.json',
+    'inference.json',
+    'labels.json',
     'model.h5',
     'model.keras',
+    'preprocessing.json',
     'trained-samples.json',
   ]);
   await cp(kerasH5, path.join(folder, 'tiny.h5'));

@@ -30,7 +30,7 @@ async function answered(task: TaskName, act: string): Promise<string> {
   return onPage(task, route, async (page) => {
     await page.evaluate(act);
     let text = '';
-    while (!text.includes('heard')) text = await page.evaluate(`document.getElementById('answer').innerText`);
+    while (!text.includes('heard')) text = await page.evaluate(`document.getElementById('answers').innerText`);
     return text;
   });
 }
