@@ -1,4 +1,4 @@
-// The whole matrix, of which the slow tests run each row and each column once. It takes about a quarter of an hour.
+// The whole matrix, of which the slow tests run each column and all rows but `restarted`. It takes about 40 minutes of CPU time.
 
 import { disturbances, outcomes, testOutcome } from './matrix.ts';
 
