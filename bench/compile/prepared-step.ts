@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
+import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
@@ -20,6 +21,7 @@ export async function prepareFolder(folder: string, set: readonly string[] = [])
     fileName: 'job.yaml',
     baseDir: folder,
     cacheDirectory: cacheDirectory(process.env),
+    hub: hubEnvironment(process.env),
   });
 }
 

@@ -2,8 +2,11 @@
 // Each table is followed by the command that reproduces it and the machine it was measured on.
 
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
+import type { GpuStepResult } from '../../../bench/compile/gpu-step.ts';
+import { meanOf } from '../../../bench/harness/statistics.ts';
 import type { PhaseResult } from '../../../bench/large-video/phases.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
+import type { LargeLoraResult } from '../../../bench/quality/large-lora.ts';
 import type { CopiesResult } from '../../../bench/video/copies.ts';
 import type { CopyAccuracyResult } from '../../../bench/video/copy-accuracy.ts';
 import type { HeadSearchResult } from '../../../bench/video/head-search.ts';
@@ -35,7 +38,21 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   unfreezing: unfreezingTable,
   'lora-recipe': loraRecipeTable,
   'video-lora': videoLoraTable,
+  'large-lora': each<LargeLoraResult>(['method', 'learning rate', 'head', 'after LoRA', 'by seed'], (one) => [
+    one.method,
+    String(one.settings.rate),
+    ...[one.head, one.lora].map((scores) => `${(100 * meanOf(scores)).toFixed(2)}%`),
+    one.lora.map((score) => (100 * score).toFixed(1)).join(', '),
+  ]),
   roofline: rooflineTable,
+  'gpu-step': each<GpuStepResult>(
+    ['method', 'step, ms per clip', 'its CPU time', 'frozen pass', 'libraries'],
+    (one) => [
+      { eager: 'eager PyTorch', compiled: '`torch.compile`' }[one.method] ?? `Thaw, \`${one.method}\``,
+      ...[one.step, one.stepCpu, one.frozen].map((time) => time.toFixed(1)),
+      one.libraries,
+    ],
+  ),
   'large-video': largeVideoTable,
   'video-plan': videoPlanTable,
   phases: each<PhaseResult>(['phase', 'planned', 'measured', 'planned / measured'], (one) => [

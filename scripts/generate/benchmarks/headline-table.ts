@@ -42,5 +42,5 @@ function costRows(plans: readonly VideoPlanResult[]): Row[] {
 
 const untestedRow: Row = [
   'What has never been run?',
-  '**No job has run on a real GPU**, only on a [stub CUDA driver](docs/gpu.md#what-is-tested). The [run on 250,000 videos](docs/benchmarks.md#main-job-at-full-size) had CPUs and a small model.',
+  '**No job has run on several GPUs.** Only [small jobs](docs/gpu.md#what-is-tested) have run on one H200. The [run on 250,000 videos](docs/benchmarks.md#main-job-at-full-size) had CPUs and a small model.',
 ];
