@@ -4,6 +4,7 @@
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { GpuStepResult } from '../../../bench/compile/gpu-step.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
+import type { FullSizeResult } from '../../../bench/large-video/full-size/full-size.ts';
 import type { PhaseResult } from '../../../bench/large-video/phases.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
 import type { LargeLoraResult } from '../../../bench/quality/large-lora.ts';
@@ -44,6 +45,20 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
     ...[one.head, one.lora].map((scores) => `${(100 * meanOf(scores)).toFixed(2)}%`),
     one.lora.map((score) => (100 * score).toFixed(1)).join(', '),
   ]),
+  'full-size': (results: readonly FullSizeResult[]) =>
+    tableOf(
+      ['videos', 'phase', 'measured', 'planned', 'longest standstill', 'largest error of the time left'],
+      results.flatMap(({ videos, phases, planned }) =>
+        phases.map(({ name, seconds, stillSeconds, phaseError }) => [
+          videos.toLocaleString('en-US'),
+          name,
+          ...[seconds, planned.seconds[name], stillSeconds].map((time) =>
+            time === undefined ? '–' : `${Math.round(time)} s`,
+          ),
+          phaseError === null ? '–' : `${Math.round(100 * phaseError)}%`,
+        ]),
+      ),
+    ),
   roofline: rooflineTable,
   'gpu-step': each<GpuStepResult>(
     ['method', 'step, ms per clip', 'its CPU time', 'frozen pass', 'libraries'],
