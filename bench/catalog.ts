@@ -66,7 +66,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       accumulates: true,
     },
     'video-lora': {
-      summary: 'The LoRA stage on GRID: restarts, overlap and bfloat16',
+      summary: 'The LoRA stage on GRID: restarts, shards and bfloat16',
       note: 'Takes three hours of CPU time. Results accumulate.',
       options: { methods: 'all, such as shallow,five-times,deep', folder: 'PATH (keeps the cache and stopped runs)' },
       load: async () => (await import('./quality/video-lora.ts')).benchVideoLora,

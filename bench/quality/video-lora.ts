@@ -1,5 +1,5 @@
 // The default LoRA stage in Thaw on GRID's words, at pinned depths: with too high a learning rate, with the head stage and the
-// overlapped steps of a large dataset, and compiled in bfloat16. Each result is saved when it is measured.
+// shards of a large dataset, and compiled in bfloat16. Each result is saved when it is measured.
 
 import path from 'node:path';
 import { videoPython } from '../../test/support/torch.ts';
@@ -30,13 +30,10 @@ export const videoLoraCases: Readonly<Record<string, readonly [title: string, ..
   'third-head': ['1 block with the head on a third of the clips', ...shallow, ...thirdHead],
   'five-times': ['1 block at five times the rate', ...shallow, 'train.optimizer.adam.learningRate=0.005'],
   ...Object.fromEntries(
-    [1, 2, 3].flatMap((seed) => {
-      const fields = [...shallow, 'data.shards=16', `train.seed=${seed}`];
-      return [
-        [`overlapped-${seed}`, [`1 block, 16 shards, seed ${seed}: overlapped`, ...fields]],
-        [`synchronous-${seed}`, ['the same with synchronous steps', ...fields, 'train.localSteps=1']],
-      ];
-    }),
+    [1, 2, 3].map((seed) => [
+      `synchronous-${seed}`,
+      [`1 block, 16 shards, seed ${seed}`, ...shallow, 'data.shards=16', `train.seed=${seed}`],
+    ]),
   ),
   'deep-head': ['24 blocks, head only', ...deep, headOnly],
   deep: ['24 blocks, 2 epochs', ...deep, 'epochs=2'],

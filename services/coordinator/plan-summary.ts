@@ -138,8 +138,6 @@ export interface StageSummary {
   readonly gradientBytes: number;
   /** Steps per all-reduce. */
   readonly localSteps: number;
-  /** Set if the all-reduce runs during the next step. */
-  readonly overlapsSteps?: true;
   /** Bytes of one all-reduce's vector on the network. */
   readonly wireBytes: number;
   /** Mean bytes that all N nodes send per step: 2 (N - 1) vectors per all-reduce. The name is a released JSON key. */
@@ -258,7 +256,6 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage, topology: T
     stepsMax: plan.steps,
     gradientBytes,
     localSteps: size.localSteps,
-    ...(size.overlapsSteps && { overlapsSteps: true }),
     wireBytes: size.wireBytes,
     brokerBytesPerStep: networkBytesPerStep(size, job.trainers.replicas, topology),
     boundary: partition.boundary,

@@ -256,7 +256,7 @@ export interface StagePlan {
   readonly steps: number;
   /** Steps per all-reduce; absent if it is 1. */
   readonly localSteps?: number;
-  readonly overlapsSteps?: true;
+  readonly accumulatesGradients?: true;
   /** Absent if the stage has the job's shards. */
   readonly shards?: number;
   /** Set if every epoch reads the compact copies, which trainers then fetch during the stage before. */

@@ -77,13 +77,13 @@ export function gpuBytesNeeded(prepared: PreparedJob, stage: PreparedStage): num
 }
 
 /**
- * The job with these local steps, one value per stage. As in a job file, they have no effect with one shard. Overlapped
- * steps need none.
+ * The job with these local steps, one value per stage. As in a job file, they have no effect with one shard. A stage with
+ * gradient accumulation takes none.
  */
 export function withLocalSteps(prepared: PreparedJob, values: readonly number[]): PreparedJob {
   const stages = prepared.stages.map((one, index) => {
     const { localSteps: _, ...stage } = one.stage;
-    const localSteps = prepared.job.data.shards > 1 && !stage.overlapsSteps ? (values[index] ?? 1) : 1;
+    const localSteps = prepared.job.data.shards > 1 && !stage.accumulatesGradients ? (values[index] ?? 1) : 1;
     return { ...one, stage: { ...stage, ...(localSteps > 1 && { localSteps }) } };
   });
   return { ...prepared, job: { ...prepared.job, stages: stages.map(({ stage }) => stage) }, stages };

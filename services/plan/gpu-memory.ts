@@ -90,13 +90,13 @@ interface StepVectorBytes {
 
 /**
  * Without local steps, a trainer holds a gradient per shard, and the most with trainers.min trainers. With local steps,
- * its shards take turns on one working copy of the values and optimizer slots, and add up in one int32 vector. Overlapped
- * steps hold two such sums, and the gradients of two queued micro-batches.
+ * its shards take turns on one working copy of the values and optimizer slots, and add up in one int32 vector. Gradient
+ * accumulation holds such a sum, and the gradients of two queued micro-batches.
  */
 function stepVectorBytes({ job }: SizedJob, { stage }: PreparedStage, gradient: number): StepVectorBytes {
   const slots = optimizerSlots(stage.optimizer);
-  if (stage.overlapsSteps)
-    return { vectors: 2 * gradient, waiting: 2 * gradient, update: updateBytes(gradient, slots) };
+  if (stage.accumulatesGradients)
+    return { vectors: gradient, waiting: 2 * gradient, update: updateBytes(gradient, slots) };
   if (localStepsOf(stage) > 1)
     return { vectors: (slots + 2) * gradient, waiting: 0, update: updateBytes(gradient, slots) };
   const shards = Math.ceil(stageShards(job.data, stage) / job.trainers.min);
@@ -110,9 +110,9 @@ function updateBytes(gradient: number, otherVectors: number): number {
   return 2 * gradient + Math.max(otherVectors * Math.min(gradient, chunkBytes), joined);
 }
 
-/** Number of gradient-sized vectors besides the weights: optimizer slots, forecasts, the EMA and the L2-SP anchors. */
-export function stateVectors({ stage: { optimizer, emaDecay, l2sp, overlapsSteps } }: PreparedStage): number {
-  return optimizerSlots(optimizer) + (overlapsSteps ? 2 : 0) + Number(emaDecay !== null) + Number(l2sp > 0);
+/** Number of gradient-sized vectors besides the weights: optimizer slots, the EMA and the L2-SP anchors. */
+export function stateVectors({ stage: { optimizer, emaDecay, l2sp } }: PreparedStage): number {
+  return optimizerSlots(optimizer) + Number(emaDecay !== null) + Number(l2sp > 0);
 }
 
 /** Number of gradient-sized vectors in an optimizer's state. */

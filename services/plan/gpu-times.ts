@@ -64,7 +64,7 @@ export function gpuStepCost(prepared: PreparedJob, planned: PreparedStage, shard
     ? (1 - shard.residentShare) * sampleBytesAt(prepared.graph, partition)
     : inputValues(prepared);
   const prefixSeconds = mixesInput(prepared.job) ? forwardSeconds(prepared, partition.prefix, stage.microBatch) : 0;
-  const exposedShare = stage.overlapsSteps ? 0 : localStepsOf(stage) > 1 ? hostCosts.uploadShare : 1;
+  const exposedShare = stage.accumulatesGradients ? 0 : localStepsOf(stage) > 1 ? hostCosts.uploadShare : 1;
   const inputSeconds = stage.microBatch * uploadedBytes * hostCosts.secondsPerInputByte * exposedShare;
   return {
     shardSeconds: inputSeconds + prefixSeconds + shard.backwardSeconds + shardPasses * passSeconds,

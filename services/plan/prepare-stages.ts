@@ -140,7 +140,7 @@ function stagePlan(
     stepsPerEpoch: perEpoch,
     steps: stageStepsMax(stage, perEpoch),
     ...(stage.localSteps && { localSteps: stage.localSteps }),
-    ...(stage.overlapsSteps && { overlapsSteps: true }),
+    ...(stage.accumulatesGradients && { accumulatesGradients: true }),
     ...(stage.shards && { shards: stage.shards }),
     advanceOn,
     metric,

@@ -22,15 +22,15 @@ export function scheduleWarnings(parsed: ParsedJob, model: TrainableModel, stage
   return [...headWarnings(model, stages), ...adapterWarnings(model, stages), ...ofStages];
 }
 
-/** Warns about stages that ignore int16: local and overlapped steps always send 32 bits. Presets are checked too. */
+/** Warns about stages that ignore int16: local steps and gradient accumulation always send 32 bits. Presets are checked too. */
 export function precisionWarnings({ job }: ParsedJob, stages: readonly PreparedStage[]): string[] {
   if (job.spec.train.gradientPrecision !== 'int16') return [];
   const names = stages.flatMap(({ stage, plan }) =>
-    plan.overlapsSteps || (plan.localSteps ?? 1) > 1 ? [`"${stage.name}"`] : [],
+    plan.accumulatesGradients || (plan.localSteps ?? 1) > 1 ? [`"${stage.name}"`] : [],
   );
   if (names.length === 0) return [];
   return [
-    `gradientPrecision: int16 has no effect on the local or overlapped steps of ${listText(names, namesMax)}; remove it, or set train.localSteps to 1`,
+    `gradientPrecision: int16 has no effect on the local steps or accumulated gradients of ${listText(names, namesMax)}; remove it, or set train.localSteps to 1`,
   ];
 }
 

@@ -59,10 +59,10 @@ it('500 clips with the size factor get the plan of 250,000', async () => {
   assert.deepEqual(choicesOf(small, 1), choicesOf(large, factor));
   const { data, stages } = small.job;
   assert.deepEqual(
-    stages.map(({ name, readsCopies, overlapsSteps, subsetValidation }) => [
+    stages.map(({ name, readsCopies, accumulatesGradients, subsetValidation }) => [
       name,
       readsCopies,
-      overlapsSteps,
+      accumulatesGradients,
       subsetValidation?.intervals,
     ]),
     [

@@ -11,17 +11,16 @@ interface ExchangingStage extends Pick<PreparedStage, 'stage' | 'plan'> {
   readonly trainable: readonly { readonly shape: readonly number[] }[];
 }
 
-/** A round of local steps, or an overlapped step, sends 4 bytes per trainable parameter, whatever train.gradientPrecision is. */
+/** A round of local steps, or a step with gradient accumulation, sends 4 bytes per trainable parameter, whatever train.gradientPrecision is. */
 export function exchangeSize({ data, train }: ResolvedJob, { stage, plan, trainable }: ExchangingStage): ExchangeSize {
   const localSteps = localStepsOf(stage);
-  const elementBytes = train.gradientPrecision === 'int16' && localSteps === 1 && !stage.overlapsSteps ? 2 : 4;
+  const elementBytes = train.gradientPrecision === 'int16' && localSteps === 1 && !stage.accumulatesGradients ? 2 : 4;
   const wireBytes = elementBytes * trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   return {
     shards: stageShards(data, stage),
     stepsPerEpoch: plan.stepsPerEpoch,
     localSteps,
     wireBytes,
-    overlapsSteps: stage.overlapsSteps,
   };
 }
 

@@ -160,8 +160,9 @@ export function stageBytes(
   const emaCopies = stage.emaDecay === null ? 0 : 1;
   const state = gradientBytes * (1 + optimizerSlots + emaCopies);
   // With local steps, the shards take turns on one working copy of the state, one gradient and one int32 vector.
-  // Overlapped steps need as much, for their forecasts and sums.
-  const shardVectors = localStepsOf(stage) > 1 || stage.overlapsSteps ? 1 + optimizerSlots + 2 : ownedShards;
+  // Gradient accumulation needs only the last two.
+  const synchronousVectors = stage.accumulatesGradients ? 2 : ownedShards;
+  const shardVectors = localStepsOf(stage) > 1 ? 1 + optimizerSlots + 2 : synchronousVectors;
   const exchange = gradientBytes * (exchangeVectors + shardVectors);
   const block = blockSizeOf(graph) * floatBytes;
   const prefix = block * largestLive(graph, partition.prefix);

@@ -68,18 +68,18 @@ for (const field of ['train.seed=2', 'train.mixup={}', 'data.augment=[]']) {
   });
 }
 
-it('a large job overlaps its steps on more shards, and its head keeps its batch', async () => {
+it('a large job takes synchronous steps on more shards, and its head keeps its batch', async () => {
   const batchesOf = async (clips: number, ...set: string[]) => {
     const { data, stages } = (await prepare(clips, 'model.input.size=224', ...set)).job;
     const [head, lora] = stages as [ResolvedStage, ResolvedStage];
     const headBatch = stageShards(data, head) * head.microBatch;
-    return [data.shards, headBatch, lora.microBatch, lora.overlapsSteps ?? lora.localSteps, lora.learningRate];
+    return [data.shards, headBatch, lora.microBatch, lora.accumulatesGradients ?? lora.localSteps, lora.learningRate];
   };
   assert.deepEqual(await batchesOf(20_000), [64, 64, 2, true, 1e-3]);
   assert.deepEqual(await batchesOf(20_000, 'train.localSteps=1'), [16, 64, 2, undefined, 1e-3]);
-  assert.deepEqual(await batchesOf(20_000, 'train.microBatch=4'), [16, 64, 4, 4, 1e-3]);
-  assert.deepEqual(await batchesOf(20_000, 'data.shards=128'), [128, 256, 2, true, 7.1e-4]);
-  assert.equal((await prepare(1000, 'data.shards=16')).job.stages[1]?.overlapsSteps, true);
+  assert.deepEqual(await batchesOf(20_000, 'train.microBatch=4'), [16, 64, 4, true, 1e-3]);
+  assert.deepEqual(await batchesOf(20_000, 'data.shards=128'), [128, 256, 2, true, 1e-3]);
+  assert.equal((await prepare(1000, 'data.shards=16')).job.stages[1]?.accumulatesGradients, true);
   assert.deepEqual(await batchesOf(1000), [8, 16, 2, undefined, 1e-3]);
 });
 

@@ -42,8 +42,8 @@ export interface ResolvedStage {
   readonly emaDecay: number | null;
   /** Optimizer steps that each shard takes between two all-reduces. Absent if gradients are averaged in every step. */
   readonly localSteps?: number;
-  /** Set if each step is computed while the previous one is all-reduced (ADR 53). It excludes `localSteps`. */
-  readonly overlapsSteps?: true;
+  /** Set if a trainer adds up its shards at a fixed scale, in constant memory (ADR 53). It excludes `localSteps`. */
+  readonly accumulatesGradients?: true;
   /**
    * Overrides the job's `data.views` in this stage. `plain` has no augmentation. `fresh` draws a new view
    * in every epoch, and caches none.

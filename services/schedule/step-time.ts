@@ -20,14 +20,12 @@ export interface ExchangeSize {
   readonly localSteps: number;
   /** Bytes of one all-reduce's vector on the network. */
   readonly wireBytes: number;
-  /** Whether the all-reduce runs during the next step. */
-  readonly overlapsSteps?: boolean | undefined;
 }
 
 export interface StepTime {
   /** Includes the exchange. */
   readonly stepSeconds: number;
-  /** The all-reduce of a round, spread over its steps. With overlapped steps, only the time spent waiting for it. */
+  /** The all-reduce of a round, spread over its steps. */
   readonly exchangeSeconds: number;
 }
 
@@ -53,19 +51,10 @@ export function stepTime(step: ExchangeSize & StepCost, trainers: number, topolo
   const { shards, wireBytes, stepsPerEpoch, localSteps } = step;
   const active = Math.min(trainers, shards);
   const exchange = exchangeSeconds(active, wireBytes, topology) * exchangesPerStep(stepsPerEpoch, localSteps);
-  if (!step.overlapsSteps)
-    return { stepSeconds: computeSeconds(step, shards, active) + exchange, exchangeSeconds: exchange };
-  const { shardSeconds, fixedSeconds = 0 } = step;
-  const compute = computeSeconds({ shardSeconds }, shards, active);
-  // The host hides its part of the update too, if the sums arrive before the step's last micro-batches are queued.
-  const isHidden = active === 1 || exchange <= compute - queuedMicroBatches * shardSeconds;
-  const wait = isHidden ? 0 : Math.max(0, exchange - compute) + fixedSeconds;
-  return { stepSeconds: compute + wait, exchangeSeconds: wait };
+  return { stepSeconds: computeSeconds(step, shards, active) + exchange, exchangeSeconds: exchange };
 }
 
-const queuedMicroBatches = 2;
-
-export interface MeasuredGroup extends Pick<ExchangeSize, 'shards' | 'wireBytes' | 'overlapsSteps'> {
+export interface MeasuredGroup extends Pick<ExchangeSize, 'shards' | 'wireBytes'> {
   readonly trainers: number;
   readonly nodes: number;
   /** Whether further trainers join the same nodes. Otherwise, the number of trainers per node stays the same. */
@@ -76,20 +65,9 @@ export interface MeasuredGroup extends Pick<ExchangeSize, 'shards' | 'wireBytes'
 /** Returns the step time by number of trainers, calibrated to one group's measured compute and exchange times. */
 export function fitStep(group: MeasuredGroup, compute: number, exchange: number): (trainers: number) => number {
   const shardSeconds = compute / shardsPerTrainer(group.shards, group.trainers);
-  const computeOn = (trainers: number): number => computeSeconds({ shardSeconds }, group.shards, trainers);
-  if (!group.overlapsSteps) {
-    const exchangeOn = fitExchange(group, exchange);
-    return (trainers) => computeOn(trainers) + exchangeOn(trainers);
-  }
-  // An overlapped exchange shows its length only once the trainers wait for it.
-  const isWaitedFor = exchange > waitShareMin * compute;
-  const assumed = exchangeSeconds(group.trainers, group.wireBytes, fastTopology);
-  const exchangeOn = fitExchange(group, isWaitedFor ? compute + exchange : Math.min(compute, assumed));
-  return (trainers) => Math.max(computeOn(trainers), exchangeOn(trainers));
+  const exchangeOn = fitExchange(group, exchange);
+  return (trainers) => computeSeconds({ shardSeconds }, group.shards, trainers) + exchangeOn(trainers);
 }
-
-/** A shorter wait comes from jitter. */
-const waitShareMin = 0.1;
 
 /** Returns the time of the exchange by number of trainers, calibrated to that of one group. */
 function fitExchange(group: MeasuredGroup, exchange: number): (trainers: number) => number {
@@ -98,7 +76,7 @@ function fitExchange(group: MeasuredGroup, exchange: number): (trainers: number)
     const nodes = isOneMachine ? Math.min(trainers, group.nodes) : Math.ceil((trainers * group.nodes) / group.trainers);
     const trainersPerNode = Math.ceil(trainers / nodes);
     const topology = {
-      ...(group.overlapsSteps ? fastTopology : defaultTopology),
+      ...defaultTopology,
       trainersPerNode,
       sharesMemory: isOneMachine,
     };

@@ -36,7 +36,7 @@ function stageText(stage: ResolvedStage, shards: number): string {
     `${curve} ${Number(learningRate.toPrecision(3))} after ${warmupSteps} steps`,
     advanceOn && `patience ${advanceOn.patience} on ${advanceOn.metric}`,
     localSteps && `${localSteps} local steps`,
-    stage.overlapsSteps && 'overlapped',
+    stage.accumulatesGradients && 'accumulated',
     stage.onWorse,
   ]
     .filter(Boolean)

@@ -27,8 +27,12 @@ import {
 const rounding = 1e-4;
 /** Training amplifies those differences. */
 const afterTraining = 2e-3;
-/** The local steps of this run left the shards' mean gradient out of the second moment, and continue with it. */
-const otherUpdates: Readonly<Record<string, number>> = { 'f0e2283d-local-steps': 1e-2 };
+const otherUpdates: Readonly<Record<string, number>> = {
+  // The local steps of this run left the shards' mean gradient out of the second moment, and continue with it.
+  'f0e2283d-local-steps': 1e-2,
+  // The gradients of this run were one step late, and it continues with synchronous steps.
+  'de4aafc5a-video-overlap': 3e-2,
+};
 
 const skip = await skipWithoutEngine();
 

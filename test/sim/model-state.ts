@@ -7,7 +7,7 @@ import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
 import { noStatistics } from '@thaw/graph/stages/batch-statistics.ts';
 import type { MicroBatch, MicroBatchGradient, WeightsSnapshot } from '@thaw/trainer/engine/engine.ts';
-import { type Overlap, observingUpdates } from '@thaw/trainer/train/overlap/overlap.ts';
+import { type Accumulator, observingUpdates } from '@thaw/trainer/train/accumulation/accumulator.ts';
 import type { Replica } from '@thaw/trainer/train/rounds/replica.ts';
 import type { TrainedStages, TrainingStage } from '@thaw/trainer/train/stage/training-stage.ts';
 import { allocateState } from '@thaw/trainer/train/state/state-parts.ts';
@@ -107,7 +107,7 @@ export class ModelState implements TrainedStages {
       name,
       stepsPerEpoch,
       steps,
-      overlapsSteps,
+      accumulatesGradients,
       shards = plan.shards,
     } = plan.stages[index] as Scenario['plan']['stages'][number];
     const tensors = stageTensors(index);
@@ -120,7 +120,6 @@ export class ModelState implements TrainedStages {
       l2sp: 0.01,
       pretrained: source,
       clipNorm: 1,
-      overlapsSteps,
       emaDecay: null,
       stage: { index, name },
     };
@@ -151,7 +150,7 @@ export class ModelState implements TrainedStages {
         this.#changes += 1;
         return inPieces(step.beginRound(round), layout.length);
       },
-      beginOverlap: () => observingUpdates(this.#delayed(step.beginOverlap()), () => this.#changes++),
+      beginAccumulation: () => observingUpdates(this.#delayed(step.beginAccumulation()), () => this.#changes++),
       stage: {
         name,
         shards,
@@ -159,7 +158,7 @@ export class ModelState implements TrainedStages {
         warmupSteps: 2,
         curve: 'linear',
         localSteps: localSteps[index] as number,
-        ...(overlapsSteps && { overlapsSteps }),
+        ...(accumulatesGradients && { accumulatesGradients }),
       },
       layout,
       statistics: { moved: noStatistics },
@@ -172,24 +171,14 @@ export class ModelState implements TrainedStages {
     };
   }
 
-  /** Makes the copies take time, as on a GPU, so that the two tasks of the pipeline interleave in many ways. */
-  #delayed(overlap: Overlap): Overlap {
+  /** Makes the copies take time, as on a GPU, so that directives arrive while they run. */
+  #delayed(accumulator: Accumulator): Accumulator {
     const later = async <T>(work: Promise<T>): Promise<T> => (await Promise.all([work, this.#copy()]))[0];
     return {
-      ...overlap,
-      upload: (work) => later(overlap.upload(work)),
-      begin(number) {
-        const step = overlap.begin(number);
-        return {
-          ...step,
-          collect: (isAlone) => later(step.collect(isAlone)),
-          async apply(reduced, learningRate, queued) {
-            await later(Promise.resolve());
-            const applied = await step.apply(reduced, learningRate, queued);
-            queued();
-            return later(Promise.resolve(applied));
-          },
-        };
+      upload: (work) => later(accumulator.upload(work)),
+      begin() {
+        const step = accumulator.begin();
+        return { ...step, collect: () => later(step.collect()) };
       },
     };
   }

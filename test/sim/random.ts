@@ -22,7 +22,7 @@ const purposes = {
   subsets: 16,
   restarts: 17,
   fallback: 18,
-  overlap: 19,
+  accumulation: 19,
   shards: 28,
   copies: 29,
 } as const;

@@ -133,7 +133,9 @@ export function scenarioOf(seed: number): Scenario {
   return withPolicyFaults(
     withBadNodes(
       withIdling(
-        withMesh(withSharing(withCopies(withOwnShards(withFallback(withRestarts(withSubsets(withOverlap(paced)))))))),
+        withMesh(
+          withSharing(withCopies(withOwnShards(withFallback(withRestarts(withSubsets(withAccumulation(paced))))))),
+        ),
       ),
     ),
   );
@@ -177,15 +179,13 @@ function withFallback(drawn: Scenario): Scenario {
   return { ...drawn, plan: { ...drawn.plan, stages } };
 }
 
-function withOverlap(drawn: Scenario): Scenario {
-  const chance = seededRandom(drawn.seed, 'overlap');
+function withAccumulation(drawn: Scenario): Scenario {
+  const chance = seededRandom(drawn.seed, 'accumulation');
   const stages = drawn.plan.stages.map(
     (stage, index): StagePlan =>
-      chance.happens(0.4) && drawn.localSteps[index] === 1 ? { ...stage, overlapsSteps: true } : stage,
+      chance.happens(0.4) && drawn.localSteps[index] === 1 ? { ...stage, accumulatesGradients: true } : stage,
   );
-  // The state's layout also names the forecasts.
-  const added = stages.some(({ overlapsSteps }) => overlapsSteps) ? 160 : 0;
-  return { ...drawn, plan: { ...drawn.plan, stages, transferPartBytes: drawn.plan.transferPartBytes + added } };
+  return { ...drawn, plan: { ...drawn.plan, stages } };
 }
 
 /** Gives the first stage and a fallback stage their own shards, which may be fewer than the trainers. */

@@ -1,6 +1,6 @@
 // Thaw's main job at its real size: the default video job on 250,000 distinct videos in a loopback bucket, followed by
 // `thaw predict` on new ones. To fit two cores, V-JEPA 2 has one block and 32 pixels, and LoRA one epoch. The micro-batch
-// is pinned to that of the whole model, which also keeps the shards and the overlapped steps of the real job.
+// is pinned to that of the whole model, which also keeps the shards of the real job.
 
 import { existsSync, readFileSync } from 'node:fs';
 import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';

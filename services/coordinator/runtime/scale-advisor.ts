@@ -226,7 +226,7 @@ function runningStage({ state, train, beats, now }: Observed, tried: RunningStag
     shards: stageShards(state.plan, plan),
     stepsPerEpoch,
     exchangesPerStep: exchangesPerStep(stepsPerEpoch, localStepsOf(plan)),
-    overlapsSteps: plan.overlapsSteps,
+    accumulatesGradients: plan.accumulatesGradients,
     left,
     expectedSteps: expectedSteps(plan, isFirst),
     expectedLeft: likelySteps({ plan, left, isFirst, record }),

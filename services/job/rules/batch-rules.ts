@@ -7,10 +7,10 @@ import { baseShards } from '../schema/data.ts';
 import type { JobSpec } from '../schema/job.ts';
 import { fineTuningBatch, hasFineTuningStage } from './fine-tuning-stage.ts';
 import { probeWidthOf } from './linear-probe.ts';
-import { videoShards } from './overlapped-steps.ts';
 import type { Rule, RuleContext } from './rule.ts';
 import { applyRules } from './rule.ts';
 import { defaultMicroBatch } from './stage-draft.ts';
+import { videoShards } from './video-shards.ts';
 
 export interface Batch {
   readonly microBatch: number;

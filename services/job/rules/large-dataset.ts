@@ -105,7 +105,7 @@ export const largeDatasetRules = {
   },
   localSteps: {
     name: 'local-steps',
-    when: '`more-shards` applies to a stage that trains the backbone, except in a language model',
+    when: '`more-shards` applies to a stage that trains the backbone, except in a language model and in the LoRA stage of a video job',
     sets: `up to ${advisedLocalStepsMax} local steps, with at least ${epochRoundsMin} rounds per epoch`,
     why: 'The all-reduce would take most of a step.',
   },

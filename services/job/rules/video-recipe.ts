@@ -7,7 +7,7 @@
 //     2,000   V-JEPA 2's attentive pooling (linear-probe.ts)
 //    10,000   a search that prefers deep cuts
 //    20,000   224 pixels for V-JEPA 2 (input-rules.ts), and more shards, which double again at 80,000 and 320,000
-//             (batch-rules.ts). The LoRA stage gets overlapped steps (overlapped-steps.ts), or else local steps.
+//             (batch-rules.ts, video-shards.ts)
 //    40,000   a head stage of fixed length (preset-stages.ts)
 //    48,000   validation within the LoRA epochs (subset-validation.ts)
 
@@ -27,7 +27,7 @@ import type { JobSpec } from '../schema/job.ts';
 import { presetOf } from '../schema/train.ts';
 import { boundedHead, headLimit, withHeadSamples } from './bounded-head.ts';
 import { hasClips } from './input-rules.ts';
-import { epochSteps, withRounds } from './large-dataset.ts';
+import { epochSteps } from './large-dataset.ts';
 import { allowsLinearProbe, probeLearningRate } from './linear-probe.ts';
 import {
   attentionLayers,
@@ -40,11 +40,11 @@ import {
   loraMicroBatch,
   loraRank,
 } from './lora-preset.ts';
-import { overlappedRateFactor, overlapsSteps, undividedShards } from './overlapped-steps.ts';
 import { headStage } from './preset-stages.ts';
 import { applyChange, type RuleContext, type RuleText } from './rule.ts';
 import type { ScheduleFacts, StageDraft } from './stage-draft.ts';
 import { defaultLearningRate, inEpochs, newStage, usesSgd, withoutRollback, withValues } from './stage-draft.ts';
+import { needsAccumulation, undividedShards } from './video-shards.ts';
 
 /** The job file, and the choices that it has no fields for. */
 export type Recipe = JobSpec & Pick<JobFacts, 'search'> & Pick<ResolvedSamples, 'augment'>;
@@ -134,16 +134,14 @@ function headFacts(facts: ScheduleFacts): ScheduleFacts {
 }
 
 function loraStage(facts: ScheduleFacts): StageDraft {
-  const [microBatch, isOverlapped] = [loraMicroBatch(facts), overlapsSteps(facts)];
+  const microBatch = loraMicroBatch(facts);
   const epochs = Math.min(length.epochsMax, Math.max(length.epochsMin, Math.ceil(length.clips / facts.trainSamples)));
-  const rateFactor = isOverlapped ? overlappedRateFactor(facts.shards * microBatch) : 1;
   const draft = newStage(facts, videoLoraStage, {
     ...loraBase(facts),
     length: inEpochs(facts.epochs ?? epochs),
     microBatch,
-    learningRate: facts.isRateSet ? facts.learningRate : Number((rateFactor * peakLearningRate).toPrecision(2)),
+    learningRate: facts.isRateSet ? facts.learningRate : peakLearningRate,
     warmupSteps: Math.min(warmupStepsMax, Math.ceil(epochSteps(microBatch, facts) / 2)),
-    ...(isOverlapped && { overlapsSteps: true }),
     ...freshViews(facts),
     headRateFactor: headRateFactor(facts),
     clipNorm: 1,
@@ -152,7 +150,9 @@ function loraStage(facts: ScheduleFacts): StageDraft {
     validatesStart: true,
     mayRestart: true,
   });
-  return isOverlapped ? draft : withRounds(draft, facts);
+  // Running statistics need the moments of every shard.
+  const accumulates = needsAccumulation(facts) && draft.stage.batchNorm !== 'train';
+  return withValues(draft, facts, accumulates && [videoLoraStage, { accumulatesGradients: true }]);
 }
 
 /** The factor is that of the default rate, so the job file's rate moves the head's too. */

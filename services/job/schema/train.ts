@@ -154,9 +154,9 @@ export const trainSchema = z
       .optional()
       .describe(
         'Optimizer steps that each shard takes on its own before the shards are averaged, as in local SGD. ' +
-          '1 averages the gradients in every step, without overlapping steps. Larger values communicate less often, so that more GPUs train ' +
+          '1 averages the gradients in every step. Larger values communicate less often, so that more GPUs train ' +
           'faster; `thaw plan --gpus 1` advises one. The weights depend on this value, unless there is only one shard. ' +
-          'Default: 1, or up to 64 in the stages of a large dataset that train more than the head.',
+          'Default: 1, or up to 64 in the stages of a large dataset that train more than the head, except in the LoRA stage of a video job.',
       ),
     gradientClip: z
       .strictObject({ norm: positive('Maximum global gradient norm.') })
@@ -167,7 +167,7 @@ export const trainSchema = z
       .default('int32')
       .describe(
         'Fixed-point precision of the gradient all-reduce. int16 halves the network traffic. It rounds without ' +
-          'bias, to about 0.1% of the largest gradient with 8 shards and 1% with 64. Local and overlapped steps ignore it.',
+          'bias, to about 0.1% of the largest gradient with 8 shards and 1% with 64. Local steps and the LoRA stage of a large video job ignore it.',
       ),
     l2: notNegative('L2 regularization of kernels: the λ in λ/2·‖w‖², equivalent to l2(λ/2) in Keras.').default(0),
     onNonFinite: z

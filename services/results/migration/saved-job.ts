@@ -7,7 +7,11 @@ interface Version1 {
   readonly resolved: {
     readonly data: object;
     readonly retention?: object;
-    readonly stages: readonly { readonly normalizesRounds?: true; readonly readsCopies?: true }[];
+    readonly stages: readonly {
+      readonly normalizesRounds?: true;
+      readonly overlapsSteps?: true;
+      readonly readsCopies?: true;
+    }[];
   };
   /** The version of the default rules, which was 1 before it was recorded. */
   readonly defaults?: number;
@@ -40,7 +44,11 @@ export async function migrateSavedJob(stored: object, blobsStartingWith: BlobSea
     ...(saved.resolved.stages.some(({ readsCopies }) => readsCopies) && {
       data: { ...saved.resolved.data, copyRecipe },
     }),
-    stages: saved.resolved.stages.map(({ normalizesRounds: _, ...stage }) => stage),
+    // Overlapped steps continue as synchronous ones. Entering the stage drops the forecasts in its checkpoint's slots.
+    stages: saved.resolved.stages.map(({ normalizesRounds: _, overlapsSteps, ...stage }) => ({
+      ...stage,
+      ...(overlapsSteps && { accumulatesGradients: true }),
+    })),
   };
   // Release 0.7.0 can finish the runs of all earlier ones. Up to 0.2.0, some models were read differently.
   return { ...saved, resolved, ...digests, release: '0.7.0', ...(defaults <= 2 && { hasOtherModelReader: true }) };

@@ -51,7 +51,7 @@ export function findSlowExchange(
   const advised = adviseLocalSteps(costs).localSteps;
   const advisedSeconds = computeSeconds + roundSeconds * exchangesPerStep(stage.stepsPerEpoch, advised);
   // On many shards, longer rounds than the default for large datasets cost accuracy, above all with adapters (ADR 28).
-  const keepsRounds = stage.shards > defaultShards && (stage.exchangesPerStep < 1 || stage.overlapsSteps);
+  const keepsRounds = stage.shards > defaultShards && (stage.exchangesPerStep < 1 || stage.accumulatesGradients);
   const localSteps = !keepsRounds && pays(advisedSeconds) ? advised : 0;
 
   const stepSecondsWith = stepModel(beats, stage, isOneMachine);

@@ -117,13 +117,6 @@ export class Device {
     return this.#copyInBackground(copyToTensor(this.library, constant), specOf(constant));
   }
 
-  /** Like write(), with the upload on another thread. */
-  writeInBackground(spec: TensorSpec, fill: (values: ElementValues) => void): Promise<DeviceTensor> {
-    const { pointer, values } = allocateTensor(this.library, spec);
-    fill(values);
-    return this.#copyInBackground(pointer, spec);
-  }
-
   /** Downloads tensors on other threads. TensorFlow keeps the values, so that read() no longer waits for the device. */
   async prefetch(...tensors: readonly DeviceTensor[]): Promise<void> {
     await settled(tensors.map((tensor) => this.readInBackground(tensor, () => [])));

@@ -34,7 +34,6 @@ export interface DeviceMatrix {
   /** Downloads a piece and disposes it. */
   downloadPiece(index: number, piece: DeviceTensor, vectors: CpuVectors): void;
   uploadPiece(index: number, vectors: CpuVectors): DeviceTensor;
-  uploadPieceInBackground(index: number, vectors: CpuVectors): Promise<DeviceTensor>;
   /** Uploads the pieces that `uploaded` lacks, and disposes those that it has. */
   upload(vectors: CpuVectors, uploaded?: ReadonlyMap<number, DeviceTensor>): Chunks;
   download(chunks: Chunks, vectors: CpuVectors): void;
@@ -71,10 +70,6 @@ export function deviceMatrix(device: Device, layout: PaddedLayout): DeviceMatrix
   );
   const slicing = slicingKernel(device, layout);
   const joining = deviceKernel(device, 'chunk', (ops, ...parts) => [ops.concat(parts)]);
-  const pieceWriter = (index: number, vectors: CpuVectors): Parameters<Device['write']> => {
-    const piece = pieces[index] as Piece;
-    return [{ dtype: 'float32', shape: [piece.rows, rowElements] }, (padded) => pad(layout, piece, vectors, padded)];
-  };
   const matrix: DeviceMatrix = {
     device,
     layout,
@@ -86,8 +81,12 @@ export function deviceMatrix(device: Device, layout: PaddedLayout): DeviceMatrix
       device.read(piece, (padded) => unpad(layout, pieces[index] as Piece, vectors, padded));
       piece.dispose();
     },
-    uploadPiece: (index, vectors) => device.write(...pieceWriter(index, vectors)),
-    uploadPieceInBackground: (index, vectors) => device.writeInBackground(...pieceWriter(index, vectors)),
+    uploadPiece(index, vectors) {
+      const piece = pieces[index] as Piece;
+      return device.write({ dtype: 'float32', shape: [piece.rows, rowElements] }, (padded) =>
+        pad(layout, piece, vectors, padded),
+      );
+    },
     upload: (vectors, uploaded) =>
       chunks.map((_, chunk) => {
         const indices = [...pieces.keys()].filter((index) => pieces[index]?.chunk === chunk);

@@ -7,7 +7,7 @@ import type { GraphOps } from '../../engine/device/graph-ops.ts';
 import { type CpuVectors, rowElements, rowStarts } from '../../engine/device/padded-layout.ts';
 import type { Node } from '../../engine/tensorflow/graph.ts';
 import { slotNames } from '../state/optimizers.ts';
-import { decodeState, encodeState, forecastSlots, type StateSnapshot, type TensorState } from '../state/train-state.ts';
+import { decodeState, encodeState, type StateSnapshot, type TensorState } from '../state/train-state.ts';
 import type { UpdateRule } from '../state/update-rule.ts';
 import type { StepOptions } from '../step/training-step.ts';
 import { type Chunks, chunkAt, type DeviceMatrix } from './device-matrix.ts';
@@ -18,8 +18,6 @@ export interface DeviceState {
   readonly tensors: readonly TensorState[];
   /** The value, the slots, and the average once there is one. */
   readonly matrices: Chunks[];
-  /** The forecast of an overlapped step, as the only matrix of a list in which it may be replaced. */
-  forecastOf(step: number): Chunks[];
   /** Counts updates. A stage with EMA has averages from then on. */
   count(updates: number): void;
   /** Makes the first of the matrices the model's weights. */
@@ -48,8 +46,6 @@ export function deviceState(matrix: DeviceMatrix, { model, state, rule }: StepOp
   const tensors = names.map((name) => state.get(name) as TensorState);
   const joining = joiningKernel(matrix);
   const matrices = cpuVectors(tensors, rule).map((vectors) => matrix.upload(vectors));
-  const forecasts = matrices.splice(0, forecastSlots(rule).length).map((chunks) => [chunks]);
-  const all = (): Chunks[] => [...forecasts.flat(), ...matrices];
   const [checksums, snapshots] = [deviceChecksums(matrix), deviceSnapshots(matrix)];
   /** Makes a matrix the model's weights, and returns the chunks that replace its own. */
   const adopt = (chunks: Chunks): Chunks => {
@@ -65,7 +61,6 @@ export function deviceState(matrix: DeviceMatrix, { model, state, rule }: StepOp
   return {
     tensors,
     matrices,
-    forecastOf: (step) => forecasts[step % 2] as Chunks[],
     count(updates) {
       for (const tensor of tensors) {
         tensor.updates += updates;
@@ -77,18 +72,18 @@ export function deviceState(matrix: DeviceMatrix, { model, state, rule }: StepOp
     useAverages() {
       if (tensors[0]?.average) matrices[matrices.length - 1] = adopt(matrices.at(-1) as Chunks);
     },
-    checksum: () => checksums.of(all()),
+    checksum: () => checksums.of(matrices),
     snapshot() {
       const encoded = encodeState(state, new Set(cpuVectors(tensors, rule).flat() as Float32Array[]));
       const views = decodeState(encoded, 'a snapshot');
       const targets = names.map((name) => views.get(name) as TensorState);
-      return snapshots.take(all(), { encoded, vectors: cpuVectors(targets, rule) });
+      return snapshots.take(matrices, { encoded, vectors: cpuVectors(targets, rule) });
     },
     download() {
       for (const [index, values] of cpuVectors(tensors, rule).entries())
-        matrix.download(all()[index] as Chunks, values);
+        matrix.download(matrices[index] as Chunks, values);
     },
-    dispose: () => disposeAll([joining, checksums, snapshots, ...all().flat()]),
+    dispose: () => disposeAll([joining, checksums, snapshots, ...matrices.flat()]),
   };
 }
 
@@ -110,7 +105,6 @@ function joiningKernel({ device, layout: { entries, firstRows, chunks } }: Devic
 function cpuVectors(tensors: readonly TensorState[], rule: UpdateRule): CpuVectors[] {
   const inSlot = (slot: string): CpuVectors => tensors.map(({ slots }) => slots.get(slot));
   return [
-    ...forecastSlots(rule).map(inSlot),
     tensors.map(({ value }) => value),
     ...slotNames(rule.optimizer).map(inSlot),
     ...(tensors[0]?.average ? [tensors.map(({ average }) => average?.values)] : []),

@@ -6,17 +6,17 @@ import { statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { ShardContribution, StepResult } from '../../collective/collective.ts';
 import type { SumBits } from '../../collective/core/scale.ts';
-import { type Device, type DeviceTensor, disposeAll } from '../../engine/device/device.ts';
+import { type Device, disposeAll } from '../../engine/device/device.ts';
 import { type Partitioning, paddedLayout } from '../../engine/device/padded-layout.ts';
 import type { DeviceGradient } from '../../engine/engine.ts';
 import { withTrainingRemedies } from '../../engine/gpu-memory-error.ts';
-import { deviceOverlap, type OverlapKernels, overlapKernels } from '../overlap/device-overlap.ts';
+import { type AccumulatorKernels, accumulatorKernels, deviceAccumulator } from '../accumulation/device-accumulator.ts';
 import type { Replica } from '../rounds/replica.ts';
 import { snapshotOf, stateDigest, type TensorState, valuesOf } from '../state/train-state.ts';
 import { type Applied, becameNonFinite } from '../state/update-rule.ts';
 import { averagesOf } from '../state/weight-averages.ts';
 import { type ComputedShard, emptyShard, type StepOptions, type TrainingStep } from '../step/training-step.ts';
-import { deviceMatrix } from './device-matrix.ts';
+import { type Chunks, deviceMatrix } from './device-matrix.ts';
 import { type DeviceOptimizer, deviceOptimizer } from './device-optimizer.ts';
 import { deviceReplica, type RoundKernels, roundKernels, type SharedState } from './device-replica.ts';
 import { deviceState } from './device-state.ts';
@@ -48,7 +48,7 @@ interface Resident extends SharedState {
   /** A stage uses one of these two, which is created on first use. */
   optimizer?: DeviceOptimizer;
   rounds?: RoundKernels;
-  overlap?: OverlapKernels;
+  accumulation?: AccumulatorKernels;
   /** The shards with samples in the step that is being all-reduced, and the transfer of their sum. */
   collected: { readonly shards: readonly DeviceShard[]; readonly transfer: DeviceTransfer } | null;
   /** Whether the device has newer values than the TrainState. */
@@ -87,15 +87,16 @@ export function deviceStep(options: DeviceStepOptions): TrainingStep<DeviceShard
         loaded.isAhead = true;
         return withRemedies(deviceReplica(options, { ...loaded, ...loaded.rounds }, round), options.microBatch);
       }),
-    beginOverlap: () =>
+    beginAccumulation: () =>
       onDevice((loaded) => {
         loaded.optimizer ??= deviceOptimizer(loaded.matrix, { rule: options.rule, isLocal: false });
-        loaded.overlap ??= overlapKernels(loaded.matrix, options);
-        return deviceOverlap(options, {
+        loaded.accumulation ??= accumulatorKernels(loaded.matrix, options);
+        return deviceAccumulator(options, {
           ...loaded,
           optimizer: loaded.optimizer,
-          kernels: loaded.overlap,
-          readUpdate: (totals, step) => readUpdate(loaded, options, { totals, step }),
+          kernels: loaded.accumulation,
+          update: (sums, reduced, learningRate) =>
+            onDevice(() => update(loaded, options, { sums, reduced, learningRate })),
         });
       }),
     digest: () =>
@@ -121,8 +122,17 @@ export function deviceStep(options: DeviceStepOptions): TrainingStep<DeviceShard
     },
     release() {
       if (!resident) return;
-      const { collected, optimizer, rounds, overlap, sum, matrix } = resident;
-      disposeAll([collected?.transfer, optimizer, rounds, overlap, resident.state, resident.statistics, sum, matrix]);
+      const { collected, optimizer, rounds, accumulation, sum, matrix } = resident;
+      disposeAll([
+        collected?.transfer,
+        optimizer,
+        rounds,
+        accumulation,
+        resident.state,
+        resident.statistics,
+        sum,
+        matrix,
+      ]);
       // The model's weights are views, and a single one would keep all values on the device.
       const { model, state, program, statistics } = options;
       model.writeWeights(
@@ -172,35 +182,37 @@ function collect(resident: Resident, options: StepOptions & { step: number }, al
 }
 
 function apply(resident: Resident, options: StepOptions, reduced: StepResult, learningRate: number): Applied {
-  const { matrix, state, statistics, collected } = resident;
+  const { statistics, collected } = resident;
   invariant(collected !== null && reduced.weight > 0, 'an update without samples');
-  resident.optimizer ??= deviceOptimizer(matrix, { rule: options.rule, isLocal: false });
-  const { optimizer } = resident;
   const sums = collected.transfer.sums(reduced);
   disposeAll([collected.transfer, ...collected.shards]);
-  state.count(1);
   statistics?.update(reduced.statistics, reduced.count);
+  return update(resident, options, { sums, reduced, learningRate });
+}
+
+interface Update {
+  readonly sums: Chunks;
+  readonly reduced: StepResult;
+  readonly learningRate: number;
+}
+
+/** Runs the optimizer, and disposes the sums. Throws NonFinite. */
+function update(resident: Resident, { rule }: StepOptions, { sums, reduced, learningRate }: Update): Applied {
+  resident.optimizer ??= deviceOptimizer(resident.matrix, { rule, isLocal: false });
+  const { matrix, state, optimizer } = resident;
+  state.count(1);
   const updates = state.tensors.map((tensor) => tensor.updates);
   const table = matrix.device.upload(optimizer.factorsOf({ ...reduced, learningRate, updates }));
   const measured = optimizer.measure(table, sums, state.matrices);
   const totals = optimizer.update(table, sums, state.matrices, measured);
   disposeAll([table, measured, ...sums]);
   state.publish(state.matrices);
-  return { learningRate, ...readUpdate(resident, options, { totals, step: reduced.step }) };
-}
-
-/** Completes an update with its totals, which it disposes. Throws NonFinite. */
-function readUpdate(
-  resident: Resident,
-  { rule }: StepOptions,
-  { totals, step }: { readonly totals: DeviceTensor; readonly step: number },
-): Omit<Applied, 'learningRate'> {
   resident.isAhead = true;
-  const { nonFinite, ...applied } = (resident.optimizer as DeviceOptimizer).read(totals);
+  const { nonFinite, ...applied } = optimizer.read(totals);
   totals.dispose();
-  if (nonFinite.length === 0) return applied;
-  resident.state.download();
-  throw becameNonFinite(...firstNonFinite(resident, nonFinite), { rule, reduced: { step } });
+  if (nonFinite.length === 0) return { learningRate, ...applied };
+  state.download();
+  throw becameNonFinite(...firstNonFinite(resident, nonFinite), { rule, reduced });
 }
 
 /** Names the tensor, and `value` or its slot. A gradient whose square overflows counts against the value. */

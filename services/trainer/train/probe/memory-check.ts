@@ -21,8 +21,8 @@ import { probeSamples } from './probe.ts';
 /** A stage whose upper bound is below this share of the free memory is not worth the time that its kernels take to compile. */
 const uncheckedShareMax = 0.5;
 const learningRate = 1e-6;
-/** Overlapped steps hold as much as a step with this many shards: two sums, and the gradients of queued micro-batches. */
-const overlappedGradients = 5;
+/** Gradient accumulation holds as much as a step with this many shards: the sum, and the gradients of queued micro-batches. */
+const accumulationGradients = 4;
 const noBuffer = (): Float32Array => new Float32Array(0);
 
 /** `rowBytes` is the size of a decoded sample. Throws GpuOutOfMemory. */
@@ -66,7 +66,9 @@ function runStage(
   const refs = probeSamples(context).slice(0, microBatch);
   const features = new Float32Array(microBatch * windowsOfSample(graph) * program.partition.boundaryFloats);
   const batch = microBatchOf(context, { refs, present: refs.map(() => true), features, microBatch, epoch: 0 });
-  const length = stage.overlapsSteps ? overlappedGradients : Math.ceil(context.shards.length / job.trainers.replicas);
+  const length = stage.accumulatesGradients
+    ? accumulationGradients
+    : Math.ceil(context.shards.length / job.trainers.replicas);
   const shards = Array.from({ length }, (_, shard) => ({
     shard,
     batch: { ...batch, length: undefined },

@@ -34,7 +34,6 @@ export function updateRuleOf(
     l2sp: stage.l2sp,
     pretrained: new Map([...source].filter(([name]) => name.startsWith('backbone/'))),
     clipNorm: job.train.gradientClip?.norm ?? stage.clipNorm ?? null,
-    overlapsSteps: stage.overlapsSteps,
     emaDecay: stage.emaDecay,
     stage: { index, name: stage.name },
   };

@@ -19,8 +19,8 @@ import type { LoadBlock } from '../../cache/input-level.ts';
 import { fitText, type StoreFit } from '../../cache/store-fit.ts';
 import type { CommsLink } from '../../comms/comms-link.ts';
 import type { EngineModel, StageProgram } from '../../engine/engine.ts';
+import { observingUpdates } from '../accumulation/accumulator.ts';
 import { deviceStep } from '../device/device-step.ts';
-import { observingUpdates } from '../overlap/overlap.ts';
 import { sameBytes } from '../probe/determinism.ts';
 import { updateRunningStatistics } from '../state/batch-statistics.ts';
 import { flipBit } from '../state/flipped-bit.ts';
@@ -139,10 +139,9 @@ export function createStages(options: StagesOptions): Stages {
   };
 
   const isEnteredAt = (trainState: TrainState, index: number): boolean => {
-    const { select, optimizer, overlapsSteps } = stageAt(stages, index);
+    const { select, optimizer } = stageAt(stages, index);
     return isEntered(trainState, selectTrainable((chosen ?? options).context.graph, select).tensors, {
       optimizer,
-      overlapsSteps,
       stage: index,
     });
   };
@@ -341,12 +340,12 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): Omit<StageRuntim
     grids: { input: inputGrids(context.graph), boundary: boundaryGrids(context.graph, program.partition.boundary) },
     stepsPerEpoch: steps,
     stageSteps: stageStepsMax(stage, steps),
-    // Rounds and overlapped steps have a fixed scale, for which int16 is too coarse.
-    bits: hasLocalSteps || stage.overlapsSteps ? 32 : sumBitsOf(context),
+    // Rounds and accumulated gradients have a fixed scale, for which int16 is too coarse.
+    bits: hasLocalSteps || stage.accumulatesGradients ? 32 : sumBitsOf(context),
     onNonFinite: context.job.train.onNonFinite,
     hasAccuracy: objectiveOf(context.job.task).learning.isCorrect !== undefined,
     gradientBuffers(shards) {
-      if (model.device || stage.overlapsSteps) return 0;
+      if (model.device || stage.accumulatesGradients) return 0;
       return hasLocalSteps ? 1 : shards;
     },
     backward: step.backward,
@@ -364,7 +363,7 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): Omit<StageRuntim
       changed();
       return step.beginRound(round);
     },
-    beginOverlap: () => observingUpdates(step.beginOverlap(), changed),
+    beginAccumulation: () => observingUpdates(step.beginAccumulation(), changed),
   };
 }
 

@@ -12,10 +12,10 @@ import type { StateSnapshot, TrainState } from '../state/train-state.ts';
 import type { TrainingStep } from '../step/training-step.ts';
 
 export interface TrainingStage
-  extends Pick<TrainingStep, 'backward' | 'collect' | 'apply' | 'beginRound' | 'beginOverlap'> {
+  extends Pick<TrainingStep, 'backward' | 'collect' | 'apply' | 'beginRound' | 'beginAccumulation'> {
   readonly stage: Pick<
     ResolvedStage,
-    'name' | 'learningRate' | 'warmupSteps' | 'curve' | 'localSteps' | 'overlapsSteps' | 'shards'
+    'name' | 'learningRate' | 'warmupSteps' | 'curve' | 'localSteps' | 'accumulatesGradients' | 'shards'
   >;
   /** The trainable tensors. */
   readonly layout: TensorLayout;

@@ -33,7 +33,7 @@ export interface TensorState {
   readonly shape: readonly number[];
   /** The tensor's values, changed in place by applyUpdate. */
   readonly value: Float32Array;
-  /** Optimizer slots and forecasts by name, shaped like the value; changed in place. */
+  /** Optimizer slots by name, shaped like the value; changed in place. */
   readonly slots: Map<string, Float32Array>;
   /** Updates applied to this tensor since its slots were reset; for running statistics, the total number of updates. */
   updates: number;
@@ -58,27 +58,6 @@ export interface DeviceChecksum {
   readonly checksum: string;
 }
 
-/** The fields of a stage that determine its slots. */
-interface SlotOwner {
-  readonly optimizer: Optimizer;
-  readonly overlapsSteps?: boolean | undefined;
-}
-
-const forecasts = ['evenForecast', 'oddForecast'] as const;
-
-/** The slots with the weights at which the next two overlapped steps compute their gradients, by the steps' parity. */
-export function forecastSlots({ overlapsSteps }: Omit<SlotOwner, 'optimizer'>): readonly string[] {
-  return overlapsSteps ? forecasts : [];
-}
-
-export function forecastSlot(step: number): string {
-  return forecasts[step % 2] as string;
-}
-
-function slotsOf(stage: SlotOwner): readonly string[] {
-  return [...slotNames(stage.optimizer), ...forecastSlots(stage)];
-}
-
 /**
  * Adds the tensors that a stage trains. Those in the state keep their value and, unless `reset`, their slots and count
  * where the optimizer has the same slots; others start from their initial weights in `source`.
@@ -86,18 +65,18 @@ function slotsOf(stage: SlotOwner): readonly string[] {
 export function enterStage(
   state: TrainState,
   specs: readonly WeightSpec[],
-  options: SlotOwner & { readonly reset: boolean; readonly source: Weights },
+  options: { readonly optimizer: Optimizer; readonly reset: boolean; readonly source: Weights },
 ): void {
   for (const { name, shape } of specs) {
     const existing = state.get(name);
     const source = options.source.get(name);
     invariant(existing !== undefined || source !== undefined, `${name} has no value at the source`);
     const value = existing?.value ?? Float32Array.from(source?.data ?? []);
-    const requiredSlots = slotsOf(options);
+    const requiredSlots = slotNames(options.optimizer);
     const keep = existing !== undefined && !options.reset && requiredSlots.every((slot) => existing.slots.has(slot));
-    const initial = (slot: string) =>
-      forecastSlots(options).includes(slot) ? value.slice() : new Float32Array(value.length);
-    const slots = requiredSlots.map((slot) => [slot, (keep && existing.slots.get(slot)) || initial(slot)] as const);
+    const slots = requiredSlots.map(
+      (slot) => [slot, (keep && existing.slots.get(slot)) || new Float32Array(value.length)] as const,
+    );
     const average = existing?.average && { average: existing.average };
     state.set(name, { shape, value, slots: new Map(slots), updates: keep ? existing.updates : 0, ...average });
   }
@@ -109,9 +88,9 @@ export function enterStage(
 export function isEntered(
   state: TrainState,
   specs: readonly Pick<WeightSpec, 'name'>[],
-  { stage, ...owner }: SlotOwner & { readonly stage: number },
+  { stage, optimizer }: { readonly optimizer: Optimizer; readonly stage: number },
 ): boolean {
-  const requiredSlots = slotsOf(owner);
+  const requiredSlots = slotNames(optimizer);
   const isOfStage = ({ slots, average }: TensorState): boolean =>
     slots.size === requiredSlots.length &&
     requiredSlots.every((slot) => slots.has(slot)) &&

@@ -25,8 +25,6 @@ export interface UpdateRule {
   readonly clipNorm: number | null;
   /** A factor on the squared gradient in the second moment; 1 by default. */
   readonly squareFactor?: number;
-  /** Whether the state has the forecasts of overlapped steps. */
-  readonly overlapsSteps?: boolean | undefined;
   /** Decay of the moving average of the weights; null = none. */
   readonly emaDecay: number | null;
   /** The stage that is named when a value becomes NaN or infinite. */

@@ -4,7 +4,7 @@
 import { statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
-import { cpuOverlap } from '../overlap/cpu-overlap.ts';
+import { cpuAccumulator } from '../accumulation/cpu-accumulator.ts';
 import { cpuReplica, type ReplicaMemory } from '../rounds/cpu-replica.ts';
 import {
   pooledMoments,
@@ -26,6 +26,15 @@ export function cpuStep(options: StepOptions): TrainingStep<ShardContribution> {
     ...statistics,
     reference: valuesOf(state, statisticsNames(running)),
   });
+  const apply: TrainingStep['apply'] = (reduced, learningRate) => {
+    const applied = applyUpdate(state, layout, { rule, reduced, learningRate });
+    if (running.length > 0) {
+      const pooled = pooledMoments(statisticsRule(), reduced.statistics, reduced.count);
+      updateRunningStatistics(state, running, { pooled, set: false });
+    }
+    model.writeWeights(valuesOf(state, names));
+    return applied;
+  };
   let memory: ReplicaMemory | null = null;
   return {
     backward({ shard, batch, count }, buffer) {
@@ -36,20 +45,12 @@ export function cpuStep(options: StepOptions): TrainingStep<ShardContribution> {
       return { shard, gradient, count, weight: count, loss, statistics: packMetrics(metrics, measured) };
     },
     collect: (_step, shards) => ({ shards }),
-    apply(reduced, learningRate) {
-      const applied = applyUpdate(state, layout, { rule, reduced, learningRate });
-      if (running.length > 0) {
-        const pooled = pooledMoments(statisticsRule(), reduced.statistics, reduced.count);
-        updateRunningStatistics(state, running, { pooled, set: false });
-      }
-      model.writeWeights(valuesOf(state, names));
-      return applied;
-    },
+    apply,
     beginRound(round) {
       memory ??= { local: new Map(), words: new Int32Array(layout.length) };
       return cpuReplica(options, round, memory);
     },
-    beginOverlap: () => cpuOverlap(options),
+    beginAccumulation: () => cpuAccumulator(options, apply),
     digest: () => stateDigest(state),
     snapshot: () => snapshotOf(state),
     useAverages: () => model.writeWeights(averagesOf(state)),

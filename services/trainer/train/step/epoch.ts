@@ -4,7 +4,7 @@
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import { localStepsOf, roundsOf, stopStepOf } from '@thaw/schedule/rounds.ts';
 import { noSums } from '@thaw/tasks/evaluation/step-metrics.ts';
-import { overlappedSteps } from '../overlap/overlapped-steps.ts';
+import { accumulatedSteps } from '../accumulation/accumulated-steps.ts';
 import { trainRound } from '../rounds/local-steps.ts';
 import { addRound, requireSamples } from './epoch-sums.ts';
 import type { EpochWork, RoundOutcome } from './epoch-work.ts';
@@ -48,7 +48,7 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
   }
   if (appliedStep === directive.lastStep && !sums.hasDiverged) requireSamples(work, sums);
   const computeNext = async (): Promise<void> => {
-    if (localStepsOf(runtime.stage) === 1 && !runtime.stage.overlapsSteps)
+    if (localStepsOf(runtime.stage) === 1 && !runtime.stage.accumulatesGradients)
       await computeGradients(epoch, appliedStep + 1);
   };
   return { sums, reducedBytes, appliedStep, seconds: epoch.clock.total, computeNext };
@@ -73,7 +73,7 @@ function checkedSums(work: EpochWork, before: EpochSums__Output, outcome: RoundO
 /** The state is that of the latest outcome until the next one is requested. */
 async function* trainRounds(epoch: RunningEpoch): AsyncGenerator<RoundOutcome> {
   const { stage } = epoch.runtime;
-  if (stage.overlapsSteps) return yield* overlappedSteps(epoch);
+  if (stage.accumulatesGradients) return yield* accumulatedSteps(epoch);
   for (const round of roundsOf(epoch.directive, localStepsOf(stage)))
     yield await (localStepsOf(stage) === 1 ? trainStep(epoch, round) : trainRound(epoch, round));
 }

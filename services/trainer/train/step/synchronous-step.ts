@@ -14,10 +14,7 @@ import type { ComputedShard } from './training-step.ts';
 
 export async function trainStep(epoch: RunningEpoch, round: Round): Promise<RoundOutcome> {
   const local = epoch.runtime.collect(round.last, await computeGradients(epoch, round.last));
-  epoch.enter('exchange');
-  const reduced = await epoch.allReduce(round, local);
-  epoch.enter('apply');
-  return stepOutcome(epoch, { round, local, reduced }, epoch.runtime.apply);
+  return reduceStep(epoch, { round, local }, epoch.runtime.apply);
 }
 
 /** Computes the gradients of this member's shards, except those that it computed before a membership change. */
@@ -38,18 +35,20 @@ export async function computeGradients(epoch: RunningEpoch, step: number): Promi
   return shards.flatMap((shard) => gradients.found(shard) ?? []);
 }
 
-interface ReducedStep {
+interface ComputedStep {
   readonly round: Round;
-  readonly local: Pick<StepContribution, 'shards'>;
-  readonly reduced: StepResult;
+  readonly local: Pick<StepContribution, 'shards' | 'summed'>;
 }
 
-/** Applies the all-reduced gradient, unless it is not finite or has no samples. */
-export async function stepOutcome(
+/** All-reduces the gradient, and applies it unless it is not finite or has no samples. */
+export async function reduceStep(
   epoch: RunningEpoch,
-  { round, local, reduced }: ReducedStep,
-  apply: (reduced: StepResult, learningRate: number) => Applied | Promise<Applied>,
+  { round, local }: ComputedStep,
+  apply: (reduced: StepResult, learningRate: number) => Applied,
 ): Promise<RoundOutcome> {
+  epoch.enter('exchange');
+  const reduced = await epoch.allReduce(round, local);
+  epoch.enter('apply');
   const step = round.last;
   const learningRate = epoch.learningRateAt(step);
   const common = { round, reduced, learningRate, samples: local.shards.reduce((sum, { count }) => sum + count, 0) };
@@ -58,6 +57,6 @@ export async function stepOutcome(
     return { ...common, metrics: null, applied: null, stepsSkipped: 1, stepsNonFinite: 1 };
   // The gradient of such a loss can overflow the optimizer's state.
   const applied =
-    reduced.weight > 0 && isSummable(reduced.loss) ? await apply({ ...reduced, step, statistics }, learningRate) : null;
+    reduced.weight > 0 && isSummable(reduced.loss) ? apply({ ...reduced, step, statistics }, learningRate) : null;
   return { ...common, metrics, applied, stepsSkipped: applied ? 0 : 1, stepsNonFinite: 0 };
 }

@@ -5,7 +5,7 @@
 import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { ShardContribution, StepContribution, StepResult } from '../../collective/collective.ts';
 import type { EngineModel, ShardWork, StageProgram } from '../../engine/engine.ts';
-import type { Overlap } from '../overlap/overlap.ts';
+import type { Accumulator } from '../accumulation/accumulator.ts';
 import type { Replica, ScheduledRound } from '../rounds/replica.ts';
 import type { StatisticsRule } from '../state/batch-statistics.ts';
 import type { StateSnapshot, TrainState } from '../state/train-state.ts';
@@ -20,8 +20,8 @@ export interface TrainingStep<Shard extends ComputedShard = ComputedShard> {
   apply(result: StepResult, learningRate: number): Applied;
   /** Starts a round of local steps, which takes the place of the three methods above. */
   beginRound(round: ScheduledRound): Replica;
-  /** Starts a run of overlapped steps, which takes their place too. */
-  beginOverlap(): Overlap;
+  /** Starts a run of steps with gradient accumulation, which takes their place too. */
+  beginAccumulation(): Accumulator;
   /** A digest of the state that does not depend on how the member came by it. A device downloads no values for it. */
   digest(): string;
   snapshot(): StateSnapshot;

@@ -89,7 +89,7 @@ ${factList([
   ],
   ['epochs', `${stage.epochs}${bestInStage > 0 && bestInStage <= stage.epochs ? `, best: epoch ${bestInStage}` : ''}`],
   ['steps', groupedText(stage.steps)],
-  ...(resolved?.overlapsSteps ? [['all-reduce', 'overlaps with the next step'] as const] : []),
+  ...(resolved?.accumulatesGradients ? [['gradients', 'accumulated over the shards'] as const] : []),
   ...(resolved?.localSteps ? [['local steps', groupedText(resolved.localSteps)] as const] : []),
   ...reusedFacts(stage),
   [stage.reused ? 'original time' : 'time', durationWithUnits(stage.seconds)],

@@ -5,7 +5,6 @@ import { noStatistics } from '@thaw/graph/stages/batch-statistics.ts';
 import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { noSums } from '@thaw/tasks/evaluation/step-metrics.ts';
-import type { StepContribution } from '../../../collective/collective.ts';
 import { singleMemberCollective, singleMemberGeneration } from '../../../collective/single-member.ts';
 import { newBoardBuffer, progressBoard } from '../../../comms/progress-board.ts';
 import { noCheckpoints } from '../../checkpoints/checkpoints.ts';
@@ -32,12 +31,10 @@ export interface Options {
   readonly optimizer: Optimizer;
   readonly steps: number;
   readonly localSteps?: number;
-  readonly overlapsSteps?: true;
+  readonly accumulatesGradients?: true;
   readonly clipNorm?: number;
   /** The steps after which the loop is left and entered again. */
   readonly stops?: readonly number[];
-  /** Called before the all-reduce of a step ends. */
-  readonly reducing?: (step: number, computed: readonly number[]) => Promise<void>;
   readonly shards?: number;
   /** The range of a sample's target. */
   readonly noise?: number;
@@ -45,7 +42,7 @@ export interface Options {
   readonly onNonFinite?: 'fail' | 'skipRare' | 'skipStep';
   readonly mayDiverge?: true;
   /** `huge` is a finite loss that is too large for the epoch's sums. */
-  readonly trouble?: (step: number, shard: number, weights?: Float32Array) => 'empty' | 'NaN' | 'huge' | null;
+  readonly trouble?: (step: number, shard: number) => 'empty' | 'NaN' | 'huge' | null;
 }
 
 export async function trained({
@@ -57,20 +54,17 @@ export async function trained({
   trouble,
   ...options
 }: Options) {
-  const { shards = defaultShards, noise, overlapsSteps, clipNorm = null, stops = [], reducing } = options;
-  const computed: number[] = [];
+  const { shards = defaultShards, noise, accumulatesGradients, clipNorm = null, stops = [] } = options;
   const state: TrainState = new Map();
   let weights: Float32Array = new Float32Array(length).fill(1);
   enterStage(state, [spec], {
     optimizer,
-    overlapsSteps,
     reset: false,
     source: new Map([['kernel', { ...spec, data: weights }]]),
   });
   const gradients = ({ step, shard }: { step: number; shard: number }, gradient: Float32Array) => {
-    computed.push(step);
     gradient.set(gradientAt(weights, step, shard, noise));
-    const found = trouble?.(step, shard, weights);
+    const found = trouble?.(step, shard);
     if (found === 'NaN') gradient[3] = Number.NaN;
     return { gradient, loss: found === 'huge' ? 1e12 : 0.5, metrics: { correct: 1 }, moments: new Float32Array(0) };
   };
@@ -96,7 +90,7 @@ export async function trained({
   } as unknown as StepOptions);
   const [collective, generation] = [singleMemberCollective(), singleMemberGeneration(shards, 'alone')];
   await collective.open({ generation, stage: 0, rank: 0, layout, tensorSet: 'ab'.repeat(32), shards });
-  const stage = { name: 'only', learningRate, warmupSteps: 0, curve: 'constant', localSteps, overlapsSteps };
+  const stage = { name: 'only', learningRate, warmupSteps: 0, curve: 'constant', localSteps, accumulatesGradients };
   const board = progressBoard(newBoardBuffer());
   const shown: number[] = [];
   const make = async (at: number, shard: number) => {
@@ -114,9 +108,7 @@ export async function trained({
     turn: async () => {},
     applied() {},
     generation,
-    collective: {
-      exchange: (local: StepContribution) => collective.exchange(local).finally(() => reducing?.(local.step, computed)),
-    },
+    collective,
     rank: 0,
   };
   let sums = noSums;

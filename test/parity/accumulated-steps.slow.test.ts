@@ -1,4 +1,4 @@
-// The contract of an Overlap, on the host path and on the device path. Both run on the CPU here.
+// The contract of an Accumulator, on the host path and on the device path. Both run on the CPU here.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -6,43 +6,42 @@ import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import type { StepResult } from '@thaw/trainer/collective/collective.ts';
 import { scaleOf } from '@thaw/trainer/collective/core/scale.ts';
 import { liveDeviceTensors } from '@thaw/trainer/engine/device/device.ts';
-import type { Overlap } from '@thaw/trainer/train/overlap/overlap.ts';
+import type { Accumulator } from '@thaw/trainer/train/accumulation/accumulator.ts';
 import { decodeState, stateDigest, valuesOf } from '@thaw/trainer/train/state/train-state.ts';
 import { type Case, microBatch, type Opened, optimizers, stateDistances, using } from '../support/opened-step.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();
-const everything = { overlapsSteps: true, emaDecay: 0.9, l2sp: 0.1, clipNorm: 0.05, isSplit: true } as const;
+const everything = { emaDecay: 0.9, l2sp: 0.1, clipNorm: 0.05, isSplit: true } as const;
 
 async function compute(
   { batchAt }: Opened,
-  overlap: Overlap,
+  accumulator: Accumulator,
   number: number,
   own: readonly number[],
   features?: Float32Array,
 ) {
-  const step = overlap.begin(number);
-  for (const shard of own) step.add(await overlap.upload(batchAt(number, shard, features)));
-  return { step, ...(await step.collect(own.length === 3)) };
+  const step = accumulator.begin();
+  for (const shard of own) step.add(await accumulator.upload(batchAt(number, shard, features)));
+  return { step, ...(await step.collect()) };
 }
 
 /** Trains steps as members with these shards would. A single member keeps its sum. */
 async function train(opened: Opened, steps: number, members: readonly (readonly number[])[] = [[0, 1, 2]]) {
   const { layout, state } = opened;
-  const overlap = opened.step.beginOverlap();
+  const accumulator = opened.step.beginAccumulation();
   for (let number = 1; number <= steps; number++) {
     const [sums, parts] = [new Int32Array(layout.length), new Int32Array(layout.length)];
     for (const own of members) {
-      const { step, summed } = await compute(opened, overlap, number, own);
+      const { step, summed } = await compute(opened, accumulator, number, own);
       const { exponents } = scaleOf([summed.maxima], { tensors: layout.entries.length, shards: 3 });
       if (members.length > 1) for (const piece of summed.pieceEnds.keys()) summed.write(piece, exponents, parts);
       sums.set(sums.map((sum, i) => sum + (parts[i] as number)));
       const reduced = { step: number, sums, exponents, weight: 7, isLocal: members.length === 1 } as StepResult;
-      if (own === members.at(-1)) await step.apply(reduced, 0.01, () => undefined);
+      if (own === members.at(-1)) step.apply(reduced, 0.01);
       await step.close();
     }
   }
-  overlap.dispose();
   const snapshot = opened.step.snapshot();
   const stored = stateDigest(decodeState(await snapshot.encode(), 'a snapshot'));
   snapshot.dispose();
@@ -52,7 +51,7 @@ async function train(opened: Opened, steps: number, members: readonly (readonly 
 }
 
 for (const path of ['host', 'device'] as const) {
-  describe(`overlapped steps with the training state on the ${path}`, { skip }, () => {
+  describe(`accumulated steps with the training state on the ${path}`, { skip }, () => {
     it('end with the same weights whether 1, 2 or 3 trainers share the data', async () => {
       const digests: string[] = [];
       for (const members of [[[0, 1, 2]], [[2], [1, 0]], [[0], [1], [2]]])
@@ -65,12 +64,11 @@ for (const path of ['host', 'device'] as const) {
       await using(path, everything, async (opened) => {
         const { model, state } = opened;
         const { digest } = await train(opened, 2);
-        const [live, overlap] = [liveDeviceTensors(), opened.step.beginOverlap()];
-        const step = overlap.begin(3);
-        step.add(await overlap.upload(opened.batchAt(3, 0)));
-        (await overlap.upload(opened.batchAt(3, 2))).dispose();
+        const [live, accumulator] = [liveDeviceTensors(), opened.step.beginAccumulation()];
+        const step = accumulator.begin();
+        step.add(await accumulator.upload(opened.batchAt(3, 0)));
+        (await accumulator.upload(opened.batchAt(3, 2))).dispose();
         await step.close();
-        overlap.dispose();
         opened.step.syncState();
         assert.deepEqual([stateDigest(state), liveDeviceTensors()], [digest, live]);
         assert.deepEqual(model.readWeights([...state.keys()]), valuesOf(state));
@@ -82,7 +80,7 @@ for (const path of ['host', 'device'] as const) {
       using(path, everything, async (opened) => {
         const { entries } = opened.layout;
         const features = new Float32Array(microBatch * 300).fill(Number.NaN, 5, 6);
-        const { step, summed } = await compute(opened, opened.step.beginOverlap(), 1, [0], features);
+        const { step, summed } = await compute(opened, opened.step.beginAccumulation(), 1, [0], features);
         await step.close();
         const [first = -1] = scaleOf([summed.maxima], { tensors: entries.length, shards: 3 }).nonFinite;
         assert.match(entries[first]?.name ?? '', /^backbone\/block1_/);
@@ -90,8 +88,8 @@ for (const path of ['host', 'device'] as const) {
   });
 }
 
-describe('overlapped steps on the device', { skip }, () => {
-  const cases: readonly Case[] = [{ overlapsSteps: true }, everything].map((one) => ({
+describe('accumulated steps on the device', { skip }, () => {
+  const cases: readonly Case[] = [{}, everything].map((one) => ({
     ...one,
     optimizer: optimizers[1] as Optimizer,
   }));

@@ -1,4 +1,4 @@
-// Whole video jobs whose LoRA stage overlaps its steps. An all-reduce is then in progress at almost any moment.
+// Whole video jobs whose LoRA stage accumulates its gradients.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -29,7 +29,7 @@ const digestsOf = ({ stages, weightsDigest }: Report) => [
 ];
 
 for (const where of ['host', 'device']) {
-  it(`overlapped steps on the ${where} give the same weights for 1, 2 and 3 trainers, despite faults`, async (context) => {
+  it(`accumulated steps on the ${where} give the same weights for 1, 2 and 3 trainers, despite faults`, async (context) => {
     process.env.THAW_TEST_DEVICE_PATH = where === 'device' ? '1' : '';
     const folder = await temporaryFolder(context);
     await Promise.all([writeFlashClips(folder, 128), writeDeepClipModel(path.join(folder, 'model'), 2)]);
@@ -49,7 +49,7 @@ for (const where of ['host', 'device']) {
       const options = { folder, ownNetwork: false, ownDisks: false, hasNodes: true, name: `run-${index}`, slow };
       const run = await play({ seed: 1, trainers, planned }, options);
       assert.equal(run.ended?.status, 0, run.ended?.said);
-      assert.match(await readFile(path.join(run.out, 'report.html'), 'utf8'), /overlaps with the next step/);
+      assert.match(await readFile(path.join(run.out, 'report.html'), 'utf8'), /accumulated over the shards/);
       assert.deepEqual([run.happened.length, run.resumed], [1, resumed]);
       const last = run.events.findLast(({ kind }) => kind === until.event);
       assert.ok(last, until.event);
