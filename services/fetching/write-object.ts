@@ -18,12 +18,17 @@ export const uploadPartBytes = 16 * 2 ** 20;
 
 export type Chunks = Iterable<Uint8Array | string> | AsyncIterable<Uint8Array | string>;
 
+/** The metadata of an output. An object that a user uploads in its place lacks it. */
+export const outputMark = 'x-amz-meta-thaw-output';
+
 interface WriteOptions {
   /**
    * Whether to send Content-MD5, which a bucket with Object Lock requires. The test of a feature bucket omits it, because
    * trainers stream their uploads without it.
    */
   readonly hasChecksum?: boolean;
+  /** Whether to add `outputMark` to the object's metadata. */
+  readonly isMarked?: boolean;
 }
 
 /**
@@ -35,7 +40,7 @@ export async function writeObject(
   path: string,
   body: Uint8Array | Chunks,
   what: string,
-  { hasChecksum = false }: WriteOptions = {},
+  { hasChecksum = false, isMarked = false }: WriteOptions = {},
 ): Promise<void> {
   const send = (request: ObjectRequest) => sendRequest(root, path, { ...request, hasChecksum }, what);
   const uploaded: string[] = [];
@@ -43,10 +48,10 @@ export async function writeObject(
   try {
     for await (const part of partsOf(body instanceof Uint8Array ? [body] : body)) {
       if (upload === undefined && part.length < uploadPartBytes)
-        return void (await send({ method: 'PUT', body: part }));
+        return void (await send({ method: 'PUT', body: part, isMarked }));
       if (part.length === 0) break;
       if (upload === undefined) {
-        const { text } = await send({ method: 'POST', query: 'uploads=' });
+        const { text } = await send({ method: 'POST', query: 'uploads=', isMarked });
         upload = `uploadId=${percentEncoded(findText(parseXml(text), 'UploadId') ?? '')}`;
       }
       const number = uploaded.length + 1;
@@ -89,7 +94,7 @@ interface ObjectRequest extends WriteOptions {
 async function sendRequest(
   root: BucketRoot,
   path: string,
-  { method, query = '', body, hasChecksum }: ObjectRequest,
+  { method, query = '', body, hasChecksum, isMarked }: ObjectRequest,
   what: string,
 ) {
   const { server } = root.bucket;
@@ -100,8 +105,10 @@ async function sendRequest(
   const failed = (reason: string) =>
     new ThawError('StorageFailed', `${what}: ${shown} cannot be ${isDeletion ? 'deleted' : 'written'}: ${reason}`);
   const seconds = requestSeconds + Math.floor((body?.length ?? 0) / bytesPerSecondMin);
-  const headers: Record<string, string> =
-    hasChecksum && body && method === 'PUT' ? { 'content-md5': hash('md5', body, 'base64') } : {};
+  const headers: Record<string, string> = {
+    ...(hasChecksum && body && method === 'PUT' && { 'content-md5': hash('md5', body, 'base64') }),
+    ...(isMarked && { [outputMark]: '1' }),
+  };
   const attempt = async () => {
     const response = await fetchExternal(await server.writable(url, seconds, method, headers), {
       method,

@@ -1,6 +1,6 @@
 // Locates and protects the cache folder, for setup and all programs.
 
-import { chmodSync, readdirSync, statSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 
@@ -24,17 +24,25 @@ function homeFolder() {
 
 /**
  * Makes the cache folder private, because it has copies of the samples. A THAW_CACHE that already has
- * files may be a folder with other uses, and keeps its permissions.
+ * files may be a folder with other uses, so only Thaw's folders in it become private.
  * @param {NodeJS.ProcessEnv} env
  */
 export function protectCacheDirectory(env) {
   const folder = cacheDirectory(env);
   try {
     if (!env.THAW_CACHE || readdirSync(folder).every((name) => name === lockName)) makePrivate(folder);
+    if (deniedBits(statSync(folder).mode) === 0) return;
+    for (const name of privateFolders) {
+      mkdirSync(path.join(folder, name), { recursive: true });
+      makePrivate(path.join(folder, name));
+    }
   } catch {
-    // Setup has not created it yet.
+    // Setup has not created it yet, or it is read-only.
   }
 }
+
+/** The folders that have samples, their names, or trained weights. */
+const privateFolders = 'blobs cut digests downloading features lengths samples sources stages tars written'.split(' ');
 
 export const lockName = 'set-up.lock';
 const setgid = 0o2000;
@@ -47,11 +55,16 @@ const sticky = 0o1000;
  */
 export function makePrivate(folder) {
   const { mode, uid } = statSync(folder);
-  const denied = mode & (mode & setgid ? 0o007 : 0o077);
+  const denied = deniedBits(mode);
   if (denied === 0 || mode & sticky || uid !== process.getuid?.()) return;
   try {
     chmodSync(folder, (mode ^ denied) & 0o7777);
   } catch {
     // Some file systems, such as SMB shares, set the permissions when they are mounted.
   }
+}
+
+/** @param {number} mode */
+function deniedBits(mode) {
+  return mode & (mode & setgid ? 0o007 : 0o077);
 }

@@ -1,13 +1,15 @@
 // Runs a job whose addresses carry a secret and whose samples have telling names, and looks for both in its outputs.
 
 import assert from 'node:assert/strict';
-import { cp, mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { spawnSync } from 'node:child_process';
+import { chmod, cp, mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, it } from 'node:test';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { serveHttp } from '../support/loopback-server.ts';
+import { ownCache } from '../support/own-cache.ts';
 import { killAll, runThaw, startThaw, thawOutput, until } from '../support/thaw-process.ts';
 
 const [secret, sampleName] = ['canary-secret', 'canary-name'];
@@ -68,6 +70,35 @@ it('the secret is only in the job file that a resume needs', async () => {
 });
 
 it('other users cannot enter the output folder', async () => assert.equal((await stat(at('out'))).mode & 0o77, 0));
+
+it('another user can read no output and no cached sample', {
+  skip: process.getuid?.() !== 0 && 'needs root',
+}, async () => {
+  const cache = await ownCache(at('cache'));
+  for (const folder of [cwd, cache]) await chmod(folder, 0o755);
+  await thawOutput(['run', 'job.yaml', '--out', 'second'], { cwd, env: { THAW_CACHE: cache } });
+  const readable = (...names: string[]) =>
+    spawnSync('find', [...names, '-type', 'f', '-readable'], { cwd, uid: 65534, gid: 65534, encoding: 'utf8' }).stdout;
+  assert.equal(readable('job.yaml'), 'job.yaml\n');
+  assert.equal(readable('second'), '');
+  const folders = new Set(readable('cache').match(/(?<=^cache\/)[^/]+/gm));
+  assert.deepEqual(
+    [...folders].filter((name) => !['compiled', 'proofs', 'lookalikes'].includes(name)),
+    [],
+  );
+});
+
+it('a sweep over signed URLs has the secret only in its job files', async () => {
+  const sweep = { kind: 'FineTuneSweep', spec: { job: 'job.yaml', parameters: { 'train.l2': { values: [0, 0.1] } } } };
+  await writeFile(at('sweep.yaml'), JSON.stringify(sweep));
+  const { status, said } = await runThaw(['run', 'sweep.yaml', '--out', 'swept'], options);
+  assert.equal(status, 0, said);
+  assert.ok(![said, ...tracked].join().includes(secret));
+  assert.deepEqual(
+    (await filesWith(secret, at('swept'))).filter((name) => !name.includes('.thaw/')),
+    [],
+  );
+});
 
 it('the model folder and the card have no sample names or local paths, and are all that prediction needs', async () => {
   await mkdir(at('given'));

@@ -256,6 +256,11 @@ it('predictions replace earlier predictions in an input folder, but no labels', 
     for (const _ of [1, 2]) assert.equal((await predict('', 'new.csv')).status, 0);
   }
   assert.equal(bucket.objects.size, 3);
+  const corrected = `${bucket.objects.get('mixed/new.csv')}"b.png","square"\n`;
+  await writeObject(bucketRoot('s3://data', 'test', s3), 'mixed/new.csv', [corrected], 'test');
+  const again = thaw(context, 'predict out s3://data/mixed/ --csv s3://data/mixed/new.csv', { s3 });
+  await assert.rejects(again, { code: 'OutputConflict' });
+  assert.equal(String(bucket.objects.get('mixed/new.csv')), corrected);
 });
 
 it('embeddings do not replace the earlier embeddings that list their samples', async (context) => {

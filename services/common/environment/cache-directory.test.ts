@@ -54,6 +54,15 @@ for (const [what, variable, before, after] of [
   });
 }
 
+test('the samples in a THAW_CACHE with other files are private, also in folders that do not exist yet', async (context) => {
+  const folder = await temporaryFolder(context);
+  for (const name of ['samples', 'mine']) await mkdir(path.join(folder, name));
+  for (const name of ['', 'samples', 'mine']) await chmod(path.join(folder, name), 0o755);
+  protectCacheDirectory({ THAW_CACHE: folder });
+  const modeOf = async (name: string) => (await stat(path.join(folder, name))).mode & 0o777;
+  assert.deepEqual(await Promise.all(['samples', 'features', 'mine'].map(modeOf)), [0o700, 0o700, 0o755]);
+});
+
 test('an empty THAW_CACHE becomes private', async (context) => {
   const folder = path.join(await temporaryFolder(context), 'cache');
   await mkdir(folder, 0o755);

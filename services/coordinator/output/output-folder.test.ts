@@ -79,6 +79,16 @@ it('overwriting a run deletes its result files, but keeps its model until the ne
   assert.deepEqual(left.sort(), ['.thaw', '.thaw/blobs', '.thaw/job.json']);
 });
 
+it("a user's own previous-model folder survives a successful run and --overwrite", async () => {
+  await claimOutput(out, claim);
+  const { report } = resultFiles(resultFiles(out).previousModel);
+  await mkdir(path.dirname(report));
+  await writeFile(report, 'mine');
+  await writeJobMarker(out, { ...claim, pid: null, state: 'Succeeded' });
+  await assert.rejects(claimOutput(out, { ...claim, uid: '01B', overwrite: true }), { code: 'OutputConflict' });
+  assert.equal(await readFile(report, 'utf8'), 'mine');
+});
+
 it('claimOutput deletes the stale coordinator address file that a killed run left behind', async () => {
   await claimOutput(out, claim);
   await writeRunAddress(out, { address: '127.0.0.1:1', pid: 1, uid: claim.uid });

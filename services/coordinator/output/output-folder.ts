@@ -92,6 +92,7 @@ async function claimLocked(out: string, claim: ClaimOptions): Promise<void> {
   const files = resultFiles(out);
   const existingMarker = await readJobMarker(files.jobMark);
   if (existingMarker) await refuseConflict(out, existingMarker, claim);
+  await refuseForeignPreviousModel(out);
   try {
     if (existingMarker) await removeEarlier(out);
     if (existingMarker && existingMarker.jobDigest !== claim.jobDigest)
@@ -115,6 +116,7 @@ async function removeEarlier(out: string): Promise<void> {
 async function keepModel(run: string, out: string): Promise<void> {
   const { previousModel } = resultFiles(out);
   if (await pathExists(resultFiles(previousModel).report)) await removePreviousModel(out);
+  await writeJsonAtomic(keptMark(out), { version: markVersion }, 'keeping the earlier model');
   // The report comes last, so that the next claim completes an interrupted move.
   for (const file of [resultFiles('').fingerprints, ...exportPaths('').reverse()]) {
     if (!(await pathExists(path.join(run, file)))) continue;
@@ -123,8 +125,25 @@ async function keepModel(run: string, out: string): Promise<void> {
   }
 }
 
-export function removePreviousModel(out: string): Promise<void> {
-  return rm(resultFiles(out).previousModel, { recursive: true, force: true });
+/** Leaves a folder of that name alone if the user has made it. */
+export async function removePreviousModel(out: string): Promise<void> {
+  if (!(await pathExists(keptMark(out)))) return;
+  await rm(resultFiles(out).previousModel, { recursive: true, force: true });
+  await rm(keptMark(out));
+}
+
+/** Exists for as long as the previous model's folder is Thaw's. */
+function keptMark(out: string): string {
+  return path.join(path.dirname(resultFiles(out).jobMark), 'previous-model.json');
+}
+
+async function refuseForeignPreviousModel(out: string): Promise<void> {
+  const { previousModel } = resultFiles(out);
+  if ((await pathExists(keptMark(out))) || !(await pathExists(previousModel))) return;
+  throw conflict(
+    out,
+    `found ${previousModel}, which Thaw has not written; move it, because an overwritten model is kept there`,
+  );
 }
 
 export async function removeExport(out: string): Promise<void> {

@@ -4,9 +4,9 @@ import { sampleBytesMax } from '@thaw/common/data/sample-file.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { listFolder } from '@thaw/fetching/list-folder.ts';
 import { listPage } from '@thaw/fetching/list-objects.ts';
-import { readRemote } from '@thaw/fetching/read-remote.ts';
+import { readRemote, streamRemote, withRemoteRetries } from '@thaw/fetching/read-remote.ts';
 import { type BucketRoot, bucketRoot } from '@thaw/fetching/remote-root.ts';
-import { deleteObject, writeObject } from '@thaw/fetching/write-object.ts';
+import { deleteObject, outputMark, writeObject } from '@thaw/fetching/write-object.ts';
 import { pMapIterable } from 'p-map';
 import type { InferenceContext } from '../inference-context.ts';
 import {
@@ -50,9 +50,24 @@ export async function bucketOutput(
     finished: { ...finished, list: () => finished.list().catch(emptyIfRefused) },
     remove: (name) => deleteObject(root, name, option),
     async write(...files) {
-      for (const { name, chunks } of files) await writeObject(root, name, chunks, option, { hasChecksum: true });
+      for (const { name, chunks } of files)
+        await writeObject(root, name, chunks, option, { hasChecksum: true, isMarked: true });
     },
   };
+}
+
+/** Whether an existing object, which must not be empty, is an output that nobody has replaced since. */
+export function isUneditedObject({ world }: InferenceContext, address: string, option: string): Promise<boolean> {
+  const slash = address.lastIndexOf('/');
+  const file = bucketRoot(address.slice(0, slash), option, world.s3).fileAt(address.slice(slash + 1));
+  return withRemoteRetries(file, option, async () => {
+    let isMarked = false;
+    const inspect = ({ headers }: Response): void => {
+      isMarked = headers.has(outputMark);
+    };
+    for await (const _ of streamRemote(file, option, { offset: 0, bytes: 1 }, inspect));
+    return isMarked;
+  });
 }
 
 /** A policy may grant access only to the keys that start with the output's name. */

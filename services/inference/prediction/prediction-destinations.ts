@@ -2,9 +2,8 @@
 
 import path from 'node:path';
 import { fileSize } from '@thaw/common/system/path-exists.ts';
-import { headOf } from '@thaw/datasets/formats/records/read-text.ts';
 import { isUnedited } from '@thaw/datasets/own-outputs/output-marks.ts';
-import { kindOf, mountedPath, withMount } from '@thaw/datasets/storage/mounts.ts';
+import { mountedPath } from '@thaw/datasets/storage/mounts.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { isDevice } from '@thaw/terminal/command/local-paths.ts';
 import type { Destination } from '@thaw/terminal/command/protect-inputs.ts';
@@ -15,7 +14,6 @@ import type { NamedFile } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import { type LocalizationOptions, uniqueNames } from './localizer.ts';
 import { segmentFiles } from './prediction-view.ts';
-import { predictionsHeader } from './predictions-csv.ts';
 
 /** Appended to the name of a part's CSV file for the list of its unreadable samples. */
 export const errorsSuffix = '.errors.jsonl';
@@ -50,10 +48,11 @@ export async function drawingDestinations(
   });
 }
 
-async function isForeignTable({ world, buckets }: InferenceContext, name: string): Promise<boolean> {
-  const local = path.resolve(world.cwd, name);
+async function isForeignTable(context: InferenceContext, name: string): Promise<boolean> {
+  const local = path.resolve(context.world.cwd, name);
   if (!isBucketAddress(name)) return !isDevice(local) && Boolean(await fileSize(local)) && !(await isUnedited(local));
-  const [bucket, file] = [await buckets.include(name), mountedPath(name)];
-  const read = async () => kindOf(file) === 'file' && !predictionsHeader.test(String(await headOf(file)));
-  return withMount(bucket.location, bucket, read);
+  const bytes = (await context.buckets.include(name)).sampleAt(mountedPath(name))?.bytes;
+  // Imported lazily, so that local files are read sooner.
+  const { isUneditedObject } = await import('../outputs/bucket-output.ts');
+  return Boolean(bytes) && !(await isUneditedObject(context, name, '--csv'));
 }

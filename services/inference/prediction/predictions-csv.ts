@@ -16,9 +16,6 @@ export interface NamedPrediction {
   readonly video?: VideoPrediction | undefined;
 }
 
-/** Matches the start of a file of predictions or action segments, but not a table with only files and labels. */
-export const predictionsHeader = /^("file"(?!,"labels?"\s)|"path","start","end","label","score"|\s*$)/;
-
 /** Column names of a bounding box, in COCO order. */
 const boxColumns = ['x', 'y', 'width', 'height'];
 

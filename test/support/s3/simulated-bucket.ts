@@ -95,6 +95,10 @@ export async function startSimulatedBucket(options: BucketOptions): Promise<Simu
     if (request.method === 'PUT') {
       await transmit(body);
       counts.uploads += 1;
+      metadata.set(
+        body,
+        Object.entries(request.headers).filter(([name]) => name.startsWith('x-amz-meta-')),
+      );
       counts.uploadedBytes += body.length;
       keys = [...objects.set(key, body).keys()].sort();
       return response.writeHead(200, { etag: etagOf(key) }).end();
@@ -146,11 +150,19 @@ function clipOf(clip: number, { videos, clipBytes }: BucketOptions): Buffer {
 }
 
 /** Sends the headers, and returns the requested range of the object. */
+/** The user-defined metadata of each uploaded object. */
+const metadata = new WeakMap<Buffer, [string, string | string[] | undefined][]>();
+
 function writeHead(response: ServerResponse, key: string, object: Buffer): Buffer {
   const [range, from = 0, to] = /^bytes=(\d+)-(\d*)$/.exec(response.req.headers.range ?? '') ?? [];
   const part = object.subarray(Number(from), to ? Number(to) + 1 : undefined);
   const position = range && { 'content-range': `bytes ${from}-${Number(from) + part.length - 1}/${object.length}` };
-  response.writeHead(range ? 206 : 200, { etag: etagOf(key), 'content-length': part.length, ...position });
+  response.writeHead(range ? 206 : 200, {
+    etag: etagOf(key),
+    'content-length': part.length,
+    ...position,
+    ...Object.fromEntries(metadata.get(object) ?? []),
+  });
   return part;
 }
 
