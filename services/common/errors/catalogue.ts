@@ -113,7 +113,8 @@ export const errorCatalogue = {
   },
   WorseThanBefore: {
     retryable: false,
-    summary: "A language model's test loss is higher after training than before it, so the model is not exported.",
+    summary:
+      "A language model's validation loss is higher after training than before it, so the model is not exported.",
     remedy:
       'Lower the learning rate or add data, and restart with `--overwrite`. To export the model anyway, resume with `--finish`.',
   },

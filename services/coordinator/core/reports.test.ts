@@ -103,7 +103,7 @@ it('a language model generates sample completions both before and after training
   const wrote = (prompt: number, ...tokens: number[]) => ({ completions: [{ prompt, tokens }] });
   assert.deepEqual([play.work('evaluate').split, prompts()], ['test', [[1], [2, 3], [4]]]);
   answer(play, wrote(2, 9), wrote(0, 7, 8));
-  assert.deepEqual([play.state.baseline?.completions, play.kind()], [[[7, 8], [], [9]], 'train']);
+  assert.deepEqual([play.state.baseline?.completions, play.reportAll().kind()], [[[7, 8], [], [9]], 'train']);
   assert.deepEqual([play.reportAll().work('evaluate').split, prompts()], ['validation', []]);
   answer(play.reportAll([9]), wrote(1, 5));
   assert.deepEqual([play.state.test?.completions, play.state.baseline?.test.accuracy], [[[], [5], []], 0.5]);

@@ -36,12 +36,13 @@ import {
   evaluateEpoch,
   evaluatePreviousTask,
   exportUnlessWorse,
-  isBaselineTest,
+  isBaseline,
   measureSource,
   rollBackStage,
   stagePlan,
   storeState,
   test,
+  validateSource,
 } from './stages/progression.ts';
 import { onDiverged, onStopped, onStopValidated } from './stages/within-epoch.ts';
 import { chosenEpoch } from './state/accepted-stages.ts';
@@ -148,7 +149,8 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
       if (emptiness) return failWith(state, now, 'DataInvalid', emptiness);
       if (work.subset) return onStopValidated(state, now, measured(state, 'validation', results), work.subset.sums);
       if (work.split === 'retention') return onPreviousTaskEvaluated(state, now, results);
-      if (isBaselineTest(work)) return onSourceTested(state, now, results);
+      if (isBaseline(work))
+        return work.split === 'test' ? onSourceTested(state, now, results) : onSourceValidated(state, now, results);
       if (work.isOfServed) return onServedTested(state, now, results);
       if (work.split === 'test') return onTested(state, now, results, work.temperatures);
       if (work.isForThresholds) return onThresholds(state, results);
@@ -379,7 +381,13 @@ function onThresholds(state: JobState, results: readonly Result[]): Decision {
 function onSourceTested(state: JobState, now: number, results: readonly Result[]): Decision {
   const test = measured(state, 'test', results);
   const baseline = { test, completions: completionsIn(state.plan, results) };
-  return measureSource(record({ ...state, baseline }, now, { kind: 'sourceTested', test }), now);
+  return validateSource(record({ ...state, baseline }, now, { kind: 'sourceTested', test }));
+}
+
+function onSourceValidated(state: JobState, now: number, results: readonly Result[]): Decision {
+  invariant(state.baseline !== undefined, 'the pretrained model is tested before it is validated');
+  const baseline = { ...state.baseline, validation: measured(state, 'validation', results) };
+  return measureSource({ ...state, baseline }, now);
 }
 
 /** Records the test metrics of the currently served model, which an earlier run of a repeated job trained. */

@@ -21,7 +21,7 @@ function writing(play: JobDriver): JobDriver {
   return play;
 }
 
-it('a language model is tested with its pretrained weights before the first stage', () => {
+it('a language model is tested and validated with its pretrained weights before the first stage', () => {
   const play = new JobDriver(plan).gather(2);
   const { split, restoreDigest } = play.work('evaluate');
   assert.deepEqual([split, restoreDigest, play.state.stages.length], ['test', 'source', 0]);
@@ -29,7 +29,8 @@ it('a language model is tested with its pretrained weights before the first stag
   writing(play);
   assert.equal(play.state.baseline?.test.accuracy, 0.9);
   assert.equal(play.state.test, null);
-  assert.equal(play.kind(), 'train');
+  assert.deepEqual([play.work('evaluate').split, play.work('evaluate').restoreDigest], ['validation', 'source']);
+  assert.equal(play.reportAll().kind(), 'train');
   assert.ok(play.kinds().indexOf('sourceTested') < play.kinds().indexOf('stageStarted'));
 });
 
@@ -46,21 +47,29 @@ it('a pretrained language model is evaluated for a baseline even if the job reus
   const first = writing(new JobDriver(plan).gather(2)).runToEnd();
   const again = new JobDriver(plan, first.cachedStages()).gather(2);
   assert.equal(again.work('evaluate').restoreDigest, 'source');
-  assert.equal(writing(again).work('evaluate').split, 'test');
+  assert.equal(writing(again).reportAll().work('evaluate').split, 'test');
   assert.notEqual(again.work('evaluate').restoreDigest, 'source');
   assert.equal(again.reportAll().kind(), 'finish');
 });
 
-/** Runs a job whose test loss is higher after training than before it. */
-function worsened(changes = {}): JobDriver {
-  const play = writing(new JobDriver({ ...plan, ...changes }).gather(2));
+/** Runs a job whose loss on one split is higher after training than before it, and lower on the other. */
+function worsened(split: 'validation' | 'test', changes = {}): JobDriver {
+  const play = writing(new JobDriver({ ...plan, ...changes }).gather(2)).reportAll();
   const { baseline } = play.state;
-  assert.ok(baseline);
-  play.state = { ...play.state, baseline: { ...baseline, test: { ...baseline.test, loss: 0.01 } } };
+  assert.ok(baseline?.validation);
+  const metricsOf = (own: typeof split) => ({ ...baseline.test, loss: own === split ? 0.01 : 100 });
+  play.state = {
+    ...play.state,
+    baseline: { ...baseline, test: metricsOf('test'), validation: metricsOf('validation') },
+  };
   return play.runToEnd();
 }
 
-it('a language model that has become worse is not exported, unless the job asks to keep it', () => {
-  assert.equal(worsened().state.failure?.code, 'WorseThanBefore');
-  assert.equal(worsened({ keepsWorseModel: true }).state.phase, 'Exporting');
+it('a language model whose validation loss has risen is not exported, unless the job asks to keep it', () => {
+  assert.equal(worsened('validation').state.failure?.code, 'WorseThanBefore');
+  assert.equal(worsened('validation', { keepsWorseModel: true }).state.phase, 'Exporting');
+});
+
+it('the test loss does not decide whether a language model is exported', () => {
+  assert.equal(worsened('test').state.phase, 'Exporting');
 });

@@ -1,8 +1,8 @@
 // The sequence of a job's work: train an epoch, evaluate it, store it if it is the stage's last, continue
 // with the next epoch or stage, and finally test the selected weights. Each function takes a state in which all members
-// have reported, and issues the next directive. A language model is also tested before training. A job with retention
-// evaluates the previous task before training and after every epoch. A recurring job tests its served model before the
-// new one.
+// have reported, and issues the next directive. A language model is also tested and validated before training. A job with
+// retention evaluates the previous task before training and after every epoch. A recurring job tests its served model
+// before the new one.
 
 import { assignParts } from '@thaw/common/data/evaluation-parts.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -80,9 +80,15 @@ function testSource(state: JobState): Decision {
   return evaluate({ ...state, phase: 'Evaluating', reason }, { split: 'test', restoreDigest: sourceState });
 }
 
-/** Whether an evaluation tests the pretrained model; every later test is of trained weights. */
-export function isBaselineTest({ split, restoreDigest }: Extract<Work, { kind: 'evaluate' }>): boolean {
-  return split === 'test' && restoreDigest === sourceState;
+/** Evaluates the pretrained model on the validation set, which decides whether the trained model is exported. */
+export function validateSource(state: JobState): Decision {
+  const reason = 'validating the pretrained model as a baseline';
+  return evaluate({ ...state, phase: 'Evaluating', reason }, { split: 'validation', restoreDigest: sourceState });
+}
+
+/** Whether an evaluation is of the pretrained model; every later one is of trained weights. */
+export function isBaseline({ restoreDigest }: Extract<Work, { kind: 'evaluate' }>): boolean {
+  return restoreDigest === sourceState;
 }
 
 /** Entry options for a resumed epoch. A checkpoint at the very start of a stage predates the optimizer reset. */
@@ -447,14 +453,16 @@ function chosen(state: JobState): Pick<Evaluation, 'stage' | 'restoreDigest' | '
   return { stage, restoreDigest, ...(isOfBest && { isOfBest }) };
 }
 
-/** Exports the tested model, unless training has made a language model worse. */
+/** Exports the tested model, unless a language model's validation loss has risen. The test set decides nothing. */
 export function exportUnlessWorse(state: JobState, now: number): Decision {
-  const { plan, baseline, test: tested } = state;
-  if (!baseline || !tested || tested.loss <= baseline.test.loss || plan.keepsWorseModel || plan.isToFinish)
+  const { plan, baseline, stages, test: tested } = state;
+  const initial = baseline?.validation;
+  const trained = stages.flatMap(({ epochs }) => epochs).find(({ epoch }) => epoch === tested?.epoch)?.validation;
+  if (!initial || !trained || trained.loss <= initial.loss || plan.keepsWorseModel || plan.isToFinish)
     return exportResult(state);
-  const [before, after] = [baseline.test.loss, tested.loss].map((loss) => metricText('loss', loss));
+  const [before, after] = [initial.loss, trained.loss].map((loss) => metricText('loss', loss));
   const message =
-    `training made the model worse: its test loss rose from ${before} to ${after}, so it is not exported; ` +
+    `training made the model worse: its validation loss rose from ${before} to ${after}, so it is not exported; ` +
     'start again with a lower learning rate or more data, or export it anyway by resuming with --finish';
   return fail(state, now, { code: 'WorseThanBefore', message });
 }

@@ -328,6 +328,8 @@ export const sourceEpoch = -1;
 
 export interface Baseline {
   readonly test: Metrics;
+  /** Measured after the test. A checkpoint of an earlier release lacks it. */
+  readonly validation?: Metrics;
   readonly completions: Completions;
 }
 
