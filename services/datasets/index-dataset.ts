@@ -35,10 +35,10 @@ import { filesOf as remoteFilesOf } from './remote/remote-files.ts';
 import { isOnWeb, listWeb } from './remote/web-source.ts';
 import { type IdentifiedSamples, seenSamples, trainedSamplesOf } from './sample-keys.ts';
 import type { LabelColumn, ListedSample, SampleList } from './sample-list.ts';
-import { assignSplits, completeReading } from './splits/assign-splits.ts';
+import { assignSplits, completeReading, type SplitOptions } from './splits/assign-splits.ts';
 import { requireClasses, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
 import { collectTags } from './splits/collect-tags.ts';
-import { duplicateIndices, duplicateWarnings, type HashedSample } from './splits/duplicates.ts';
+import { contradictedIds, duplicateIndices, duplicateWarnings, type HashedSample } from './splits/duplicates.ts';
 import { labelWarnings } from './splits/label-checks.ts';
 import { hasFileNames, noGrouping } from './splits/likely-groups.ts';
 import { namedCopies } from './splits/named-copies.ts';
@@ -143,8 +143,8 @@ export async function indexFound(
   const skipWarnings = [...missingWarnings(listed), ...misplacedWarnings(listed, spec)];
   const labelClasses = hasClasses ? listed.labels.toSorted(compareNames) : [];
   if (hasClasses) requireClasses(labelClasses, listed, location);
-  const divide = (duplicates?: Duplicates, wasSeen?: readonly boolean[]) => {
-    const assigned = assignSplits(listed, { ...spec, duplicates, wasSeen });
+  const divide = (known: Pick<SplitOptions, 'duplicates' | 'contradicted' | 'wasSeen'> = {}) => {
+    const assigned = assignSplits(listed, { ...spec, ...known });
     const { sets, groupConflict } = assigned;
     if (groupConflict) throw new ThawError('DataInvalid', `${field}: ${location}: ${groupConflict}`);
     requireSamples(listed, { ...assigned, split });
@@ -162,7 +162,9 @@ export async function indexFound(
   const duplicates = duplicatesIn(identified, spec);
   const wasSeen = seenIn(identified, spec);
   const { assigned, classWarnings, classes, labelsRead } =
-    duplicates?.size || wasSeen ? divide(duplicates, wasSeen) : provisional;
+    duplicates?.size || wasSeen
+      ? divide({ duplicates, contradicted: contradictedIn(identified, spec), wasSeen })
+      : provisional;
   const { sets } = assigned;
   const noun = listed.offsets.length > 0 ? spec.of.noun : 'file';
   const limit = { maxBadSamples: spec.missingMax ?? 0, badSampleFloor: spec.badSampleFloor };
@@ -281,6 +283,14 @@ export function duplicatesIn(
     ...(textPrints ? similarTexts(textPrints).map((pair) => pair.map((row) => listed.ids.at(row) as string)) : []),
     ...(trustsNames ? namedCopies(listed) : []),
   ]);
+}
+
+/** Returns the ids of the samples whose class is contradicted by exact copies; undefined for other kinds of labels. */
+export function contradictedIn(
+  { listed, files: [files] }: IdentifiedList,
+  { labels = 'classes' }: Pick<DataSpec, 'labels'>,
+): Set<string> | undefined {
+  return labelRules(labels).stored === 'class' ? contradictedIds(repeatedSamples(listed, files)) : undefined;
 }
 
 /** Returns whether each sample is among those in `seen`; undefined without such a record. */

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
 import type { GuessedJob } from '@thaw/datasets/guessing/guess-job.ts';
-import { duplicatesIn, findSamples, seenIn } from '@thaw/datasets/index-dataset.ts';
+import { contradictedIn, duplicatesIn, findSamples, seenIn } from '@thaw/datasets/index-dataset.ts';
 import { type FoldOptions, type SelectionFolds, selectionFolds } from '@thaw/datasets/splits/selection-folds.ts';
 import type { ParsedJob } from '@thaw/job/parse.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
@@ -69,6 +69,7 @@ export function foldsOfJob(
     const splitting = {
       ...spec,
       duplicates: duplicatesIn(identified, spec),
+      contradicted: contradictedIn(identified, spec),
       wasSeen: await wereSeenBy([parsed.job.spec.model]),
     };
     return selectionFolds(listed, splitting, { ...options, wasSeen: await wereSeenBy(models) });

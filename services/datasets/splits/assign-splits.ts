@@ -1,7 +1,7 @@
 // Assigns each sample to a split, from a split column, split folders or the job's fractions. No held-out sample is
 // related to a training sample, unless the job keeps an official split (ADR 56).
 
-import { fractionText } from '@thaw/common/data/bad-sample-limit.ts';
+import { badSamplesAllowed, defaultBadSampleLimit, fractionText } from '@thaw/common/data/bad-sample-limit.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -36,6 +36,8 @@ export interface AssignedSplits extends Omit<SplitAssignment, 'split'> {
 export type SplitOptions = Pick<DataSpec, 'split' | 'of' | 'labels' | 'heldOutMax' | 'splitsAgain'> & {
   /** Absent if duplicates are unknown. */
   readonly duplicates?: Duplicates | undefined;
+  /** The ids of the samples whose class is contradicted by exact copies. */
+  readonly contradicted?: ReadonlySet<string> | undefined;
   /** Whether the job's initial model was trained on each sample; absent if that is unknown. */
   readonly wasSeen?: readonly boolean[] | undefined;
 };
@@ -44,11 +46,30 @@ type SplitContext = Omit<SplitOptions, 'split'> & GivenOptions;
 
 /** Splits the samples. Throws DataInvalid if the requested folds are impossible. */
 export function assignSplits(listed: SampleList, options: SplitOptions): AssignedSplits {
-  const { split, duplicates, wasSeen } = options;
+  const { split, duplicates, contradicted, wasSeen } = options;
   const groups = inferredGroups(listed, options);
   const context = { ...options, split: hashSplitOf(split), groups, relations: relationsOf(listed, groups, duplicates) };
   const assigned = { ...chosenSplits(listed, split, context), groups };
-  return wasSeen ? withoutSeen(listed, assigned, { ...context, wasSeen }, split.isOfficial) : assigned;
+  const unseen = wasSeen ? withoutSeen(listed, assigned, { ...context, wasSeen }, split.isOfficial) : assigned;
+  return contradicted?.size && !split.isOfficial ? withoutContradicted(listed, unseen, contradicted) : unseen;
+}
+
+/**
+ * No model is scored against a contradicted label. Training keeps all copies, because its loss favors their majority. If
+ * there are many, they are failed downloads, which must count as bad samples, or ambiguous inputs, which belong in the score.
+ */
+function withoutContradicted(listed: SampleList, assigned: AssignedSplits, ids: ReadonlySet<string>): AssignedSplits {
+  const sets = assigned.sets.map((set, index) =>
+    set !== 'train' && ids.has(listed.ids.at(index) as string) ? null : set,
+  );
+  const count = sizeOf(sets, null) - sizeOf(assigned.sets, null);
+  const isFew = (['validation', 'test'] as const).every((set) => {
+    const [before, after] = [sizeOf(assigned.sets, set), sizeOf(sets, set)];
+    return before - after <= badSamplesAllowed(defaultBadSampleLimit, before);
+  });
+  if (count === 0 || !isFew) return assigned;
+  const note = `leaving out ${plural(count, 'held-out sample')} with an exact copy in another class`;
+  return { ...assigned, sets, notes: [...assigned.notes, note] };
 }
 
 type ChosenSplits = Omit<AssignedSplits, 'groups'>;

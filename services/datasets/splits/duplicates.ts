@@ -2,8 +2,10 @@
 // however many there are.
 
 import type { DigestColumn } from '@thaw/common/data/columns.ts';
+import { groupBy } from '@thaw/common/data/group-by.ts';
 import { digestOrder } from '@thaw/common/data/hash-order.ts';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
+import { plurality } from '../formats/shared/votes.ts';
 
 export interface HashedSample {
   readonly id: string;
@@ -27,6 +29,16 @@ export function duplicateIndices({ bytes, length }: DigestColumn): Uint32Array {
       return equalsPrevious || (i + 1 < order.length && isSame(index, order[i + 1]));
     })
     .sort();
+}
+
+/** Returns the ids of the samples whose label is not the most frequent one among their exact copies. A tie includes all. */
+export function contradictedIds(all: readonly HashedSample[]): Set<string> {
+  const samples = all.filter(({ timeRange }) => timeRange === undefined);
+  const contradicted = [...groupBy(samples, ({ sha256 }) => sha256).values()].flatMap((copies) => {
+    const winner = plurality(copies, ({ label }) => label);
+    return copies.filter(({ label }) => label !== winner?.label);
+  });
+  return new Set(contradicted.map(({ id }) => id));
 }
 
 /**

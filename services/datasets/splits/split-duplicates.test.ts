@@ -71,3 +71,25 @@ test('identical texts in a CSV file are assigned to the same split by default', 
   };
   assert.equal(await index([]), 60);
 });
+
+test('a sample whose class is contradicted by its exact copies is neither validated nor tested', async (context) => {
+  const folder = await temporaryFolder(context);
+  const splitAt = (i: number) => ['train', 'train', 'val', 'test'][(i >> 1) % 4];
+  const rows = [
+    ...samples.map(({ label }, i) => `text number ${i},${label},${splitAt(i)}`),
+    ...['tied,0,train', 'tied,1,test', 'tied too,0,val', 'tied too,1,val'],
+    ...['outvoted,0,test', 'outvoted,0,test', 'outvoted,1,test', 'trained,0,train', 'trained,1,train'],
+  ];
+  const sizesWith = async (split: object, more: readonly string[] = []) => {
+    await writeFile(path.join(folder, 'a.csv'), ['text,label,split', ...rows, ...more].join('\n'));
+    const data = { source: 'file:a.csv', ...split };
+    const job = JSON.stringify({ task: 'textClassification', model: 'hf:a/b', data });
+    const spec = dataSpecOf(parseJobFile(job, 'job.yaml').job.spec);
+    const { sets } = (await indexDataset(spec, { baseDirectory: folder, cacheDirectory: `${folder}/cache` })).manifest;
+    return [sets.train, sets.validation, sets.test].map(({ ids }) => ids.length);
+  };
+  assert.deepEqual(await sizesWith({}), [62, 30, 32]);
+  assert.deepEqual(await sizesWith({ split: { official: true } }), [63, 32, 34]);
+  const ambiguous = [...'abc'].flatMap((text) => [`${text},0,test`, `${text},1,test`]);
+  assert.deepEqual(await sizesWith({}, ambiguous), [62, 32, 40], 'many contradictions stay in the score');
+});
