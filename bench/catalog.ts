@@ -356,6 +356,12 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       accumulates: true,
       load: async () => (await import('./large-video/full-size/full-size.ts')).benchFullSize,
     },
+    twins: {
+      summary: 'Recall and CPU time of the search for near-duplicates',
+      note: 'Takes 20 minutes on one core.',
+      options: { sizes: '250000 (videos)' },
+      load: async () => (await import('./large-video/full-size/twins.ts')).benchTwins,
+    },
     'video-plan': {
       summary: 'The planned GPU hours of a job on 250,000 videos',
       note: 'Uses the decoding times that the copies benchmark has stored.',

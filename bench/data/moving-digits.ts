@@ -16,8 +16,11 @@ import sharp from 'sharp';
 import { cacheDirectory } from '../../services/setup/cache-folder.mjs';
 
 const [side, frames, glyphSide, tileSide] = [48, 8, 28, 4];
+const encodingOptions =
+  `-v error -nostdin -f rawvideo -pix_fmt gray -s ${side}x${side} -r ${frames} -i pipe:0 ` +
+  `-threads 1 -c:v libx264 -preset ultrafast -crf 18 -g ${frames} -pix_fmt yuv420p`;
 /** A twin's name does not reveal its original. */
-const twinNumbersFrom = 900_000;
+export const twinNumbersFrom = 900_000;
 const directions = { right: [1, 0], left: [-1, 0], down: [0, 1], up: [0, -1] } as const;
 
 /** The range of each digit's 500 images that a split uses. `new` stands for videos that arrive after training. */
@@ -33,17 +36,43 @@ type Glyphs = readonly (readonly Uint8Array[])[];
  * smaller dataset is a subset of a larger one. An interrupted call keeps its finished classes.
  */
 export async function writeMovingDigits(folder: string, split: DigitSplit, clips: number): Promise<void> {
+  const missing = (await digitClasses(split, clips)).filter(({ name }) => !existsSync(path.join(folder, name)));
+  const writeClass = ({ name, draw }: DigitClass) => encodeClips(draw(), path.join(folder, name));
+  await pMap(missing, writeClass, { concurrency: availableParallelism() + 1 });
+}
+
+export interface DigitClass {
+  readonly name: string;
+  /** Returns the gray levels of the class's clips, [clips, 8, 48, 48]. */
+  draw(): Buffer;
+}
+
+export async function digitClasses(split: DigitSplit, clips: number): Promise<DigitClass[]> {
   const glyphs = await readGlyphs(split);
-  const classes = [...glyphs.keys()].flatMap((digit) =>
+  const labels = [...glyphs.keys()].flatMap((digit) =>
     Object.entries(directions).map(([name, direction]) => ({ name: `${digit}-${name}`, digit, direction })),
   );
-  const writeClass = async ({ name, ...label }: (typeof classes)[number]): Promise<void> => {
-    const stream = keyedStream(0, 'example', 'moving-digits', split, name);
-    const pixels = Array.from({ length: Math.ceil(clips / classes.length) }, () => drawClip(glyphs, label, stream));
-    await encodeClips(Buffer.concat(pixels), path.join(folder, name));
+  return labels.map(({ name, ...label }) => ({
+    name,
+    draw() {
+      const stream = keyedStream(0, 'example', 'moving-digits', split, name);
+      const length = Math.ceil(clips / labels.length);
+      return Buffer.concat(Array.from({ length }, () => drawClip(glyphs, label, stream)));
+    },
+  }));
+}
+
+/** Encodes drawn clips like their files, but in one stream, and decodes them to [clips, 8, size, size, 3]. */
+export async function transcodeClips(pixels: Buffer, size: number): Promise<Buffer> {
+  const pipe = async (input: Buffer, options: string): Promise<Buffer> => {
+    const settings = { encoding: 'buffer', maxBuffer: Number.POSITIVE_INFINITY } as const;
+    const running = promisify(execFile)(await ffmpegProgram(), `${options} pipe:1`.split(' '), settings);
+    running.child.stdin?.end(input);
+    return (await running).stdout;
   };
-  const missing = classes.filter(({ name }) => !existsSync(path.join(folder, name)));
-  await pMap(missing, writeClass, { concurrency: availableParallelism() + 1 });
+  const scaling = `-vf scale=${size}:${size}:flags=bicubic+accurate_rnd+bitexact -pix_fmt rgb24 -fps_mode passthrough`;
+  const stream = await pipe(pixels, `${encodingOptions} -f h264`);
+  return pipe(stream, `-v error -nostdin -threads 1 -f h264 -i pipe:0 ${scaling} -f rawvideo`);
 }
 
 /** Encodes `count` clips of one folder again, at a lower quality and another size, into the same classes of another. */
@@ -149,12 +178,8 @@ async function encodeClips(pixels: Buffer, folder: string): Promise<void> {
   const partial = `${folder}.partial`;
   await rm(partial, { recursive: true, force: true });
   await mkdir(partial, { recursive: true });
-  const options = [
-    `-v error -nostdin -f rawvideo -pix_fmt gray -s ${side}x${side} -r ${frames} -i pipe:0`,
-    `-threads 1 -c:v libx264 -preset ultrafast -crf 18 -g ${frames} -pix_fmt yuv420p`,
-    '-f segment -segment_time 1 -reset_timestamps 1 %d.mp4',
-  ];
-  const encoding = promisify(execFile)(await ffmpegProgram(), options.join(' ').split(' '), { cwd: partial });
+  const options = `${encodingOptions} -f segment -segment_time 1 -reset_timestamps 1 %d.mp4`;
+  const encoding = promisify(execFile)(await ffmpegProgram(), options.split(' '), { cwd: partial });
   encoding.child.stdin?.end(pixels);
   await encoding;
   await rename(partial, folder);

@@ -45,8 +45,9 @@ const job = {
 };
 
 /** The shares that Thaw gives the splits of 250,000 videos. */
-const shares = { train: 0.92, val: 0.04, test: 0.04 } as const;
-const [newShare, twinShare] = [0.04, 0.002];
+export const shares = { train: 0.92, val: 0.04, test: 0.04 } as const;
+export const twinShare = 0.002;
+const newShare = 0.04;
 
 export async function benchFullSize({ sizes = [25_000, 250_000], folder }: BenchmarkOptions, print: Print) {
   await inFolder(async (root) => {

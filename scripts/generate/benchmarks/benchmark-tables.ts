@@ -5,6 +5,7 @@ import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { GpuStepResult } from '../../../bench/compile/gpu-step.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
 import type { FullSizeResult } from '../../../bench/large-video/full-size/full-size.ts';
+import type { TwinsResult } from '../../../bench/large-video/full-size/twins.ts';
 import type { PhaseResult } from '../../../bench/large-video/phases.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
 import type { LargeLoraResult } from '../../../bench/quality/large-lora.ts';
@@ -59,6 +60,17 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
         ]),
       ),
     ),
+  twins: each<TwinsResult>(
+    ['videos', 'twins found', 'other clips matched', 'fingerprints', 'index', 'search'],
+    (one) => [
+      one.videos.toLocaleString('en-US'),
+      `${one.found} of ${one.planted}`,
+      `${one.falseMatches} of ${one.heldOut.toLocaleString('en-US')}`,
+      ...[one.cpuSeconds.fingerprints, one.cpuSeconds.index, one.cpuSeconds.search].map(
+        (time) => `${Math.round(time)} s`,
+      ),
+    ],
+  ),
   roofline: rooflineTable,
   'gpu-step': each<GpuStepResult>(
     ['method', 'step, ms per clip', 'its CPU time', 'frozen pass', 'libraries'],
