@@ -328,7 +328,7 @@ export const sourceEpoch = -1;
 
 export interface Baseline {
   readonly test: Metrics;
-  /** Measured after the test. A checkpoint of an earlier release lacks it. */
+  /** Absent until the validation that follows the test. */
   readonly validation?: Metrics;
   readonly completions: Completions;
 }
