@@ -328,6 +328,8 @@ export const sourceEpoch = -1;
 
 export interface Baseline {
   readonly test: Metrics;
+  /** Absent until the validation that follows the test. */
+  readonly validation?: Metrics;
   readonly completions: Completions;
 }
 
