@@ -7,6 +7,8 @@ export function sweepFiles(out: string) {
   const nameOf = (number: number): string => String(number).padStart(3, '0');
   return {
     record: path.join(out, 'sweep.json'),
+    /** The record with the secrets of its URLs, if it has any. */
+    privateRecord: path.join(out, '.thaw', 'sweep.json'),
     page: path.join(out, 'report.html'),
     /** The job of the best trial. */
     bestJob: path.join(out, 'best.yaml'),
@@ -20,6 +22,6 @@ export function sweepFiles(out: string) {
 
 /** The files that only a sweep has, and an ordinary run does not. */
 export function ownSweepFiles(out: string): readonly string[] {
-  const { record, best, bestJob, trials } = sweepFiles(out);
-  return [record, best, bestJob, trials];
+  const { record, privateRecord, best, bestJob, trials } = sweepFiles(out);
+  return [record, privateRecord, best, bestJob, trials];
 }

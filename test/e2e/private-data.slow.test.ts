@@ -6,6 +6,7 @@ import { chmod, cp, mkdir, readdir, readFile, rename, stat, writeFile } from 'no
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, it } from 'node:test';
+import { readSweepRecord } from '../../services/cli/sweep/sweep-folder.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { serveHttp } from '../support/loopback-server.ts';
@@ -76,7 +77,7 @@ it('another user can read no output and no cached sample', {
 }, async () => {
   const cache = await ownCache(at('cache'));
   for (const folder of [cwd, cache]) await chmod(folder, 0o755);
-  await thawOutput(['run', 'job.yaml', '--out', 'second'], { cwd, env: { THAW_CACHE: cache } });
+  await thawOutput(['run', 'job.yaml', '--out', 'second'], { cwd, isolated: true, env: { THAW_CACHE: cache } });
   const readable = (...names: string[]) =>
     spawnSync('find', [...names, '-type', 'f', '-readable'], { cwd, uid: 65534, gid: 65534, encoding: 'utf8' }).stdout;
   assert.equal(readable('job.yaml'), 'job.yaml\n');
@@ -94,10 +95,9 @@ it('a sweep over signed URLs has the secret only in its job files', async () => 
   const { status, said } = await runThaw(['run', 'sweep.yaml', '--out', 'swept'], options);
   assert.equal(status, 0, said);
   assert.ok(![said, ...tracked].join().includes(secret));
-  assert.deepEqual(
-    (await filesWith(secret, at('swept'))).filter((name) => !name.includes('.thaw/')),
-    [],
-  );
+  const shared = (await filesWith(secret, at('swept'))).filter((name) => !name.includes('.thaw/'));
+  assert.deepEqual(shared.sort(), ['best.yaml', 'trials/001.yaml', 'trials/002.yaml']);
+  assert.match(JSON.stringify(await readSweepRecord(at('swept'))), new RegExp(secret));
 });
 
 it('the model folder and the card have no sample names or local paths, and are all that prediction needs', async () => {

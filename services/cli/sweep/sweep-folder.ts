@@ -3,6 +3,7 @@
 
 import { rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
+import { withoutUrlSecrets } from '@thaw/common/errors/without-secrets.ts';
 import { writeFileAtomic, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { readRecord } from '@thaw/results/run-files.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
@@ -34,16 +35,18 @@ export interface SweepRecord extends GivenSweep {
 export type ReadSweep = GivenSweep & Pick<SweepRecord, 'baseDir'>;
 
 /** The record of a sweep; null if the folder holds none. */
-export function readSweepRecord(out: string): Promise<SweepRecord | null> {
-  return readRecord(sweepFiles(out).record, sweepRecordVersion, "reading the sweep's progress");
+export async function readSweepRecord(out: string): Promise<SweepRecord | null> {
+  const { record, privateRecord } = sweepFiles(out);
+  const read = (file: string) => readRecord<SweepRecord>(file, sweepRecordVersion, "reading the sweep's progress");
+  return (await read(privateRecord)) ?? read(record);
 }
 
 export async function writeSweepRecord(out: string, record: Omit<SweepRecord, 'version'>): Promise<void> {
-  await writeJsonAtomic(
-    sweepFiles(out).record,
-    { version: sweepRecordVersion, ...record },
-    "storing the sweep's progress",
-  );
+  const [files, what] = [sweepFiles(out), "storing the sweep's progress"];
+  const whole = { version: sweepRecordVersion, ...record };
+  const shown = JSON.stringify(whole, (_, value) => (typeof value === 'string' ? withoutUrlSecrets(value) : value));
+  if (shown !== JSON.stringify(whole)) await writeJsonAtomic(files.privateRecord, whole, what);
+  await writeJsonAtomic(files.record, JSON.parse(shown), what);
 }
 
 /** Writes the job of a trial as a file that can be run alone. */

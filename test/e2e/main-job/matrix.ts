@@ -20,7 +20,7 @@ import { eventsOf, killAll, startThaw, type ThawOptions, thawOutput, until } fro
 export const outcomes = {
   kept: { clips: 640, learningRate: 1e-5, metric: 'loss', epochs: 2, stages: ['head 0 false', 'lora 0 false'] },
   // The checks of the loss need five steps in an epoch, and the lower rate needs four epochs to beat the head.
-  restarted: { clips: 1280, learningRate: 0.0015, metric: 'loss', epochs: 4, stages: ['head 0 false', 'lora 1 false'] },
+  restarted: { clips: 1280, learningRate: 0.003, metric: 'loss', epochs: 4, stages: ['head 0 false', 'lora 1 false'] },
   'rolled back': { clips: 640, learningRate: 1e-12, epochs: 1, stages: ['head 0 false', 'lora 0 true'] },
   // Only a head on a part of the clips is followed by a fallback stage.
   diverged: {
