@@ -62,6 +62,6 @@ test("a sweep's trial folders are named by trial number", () => {
   assert.ok(!ownSweepFiles('out').includes(files.page));
   assert.deepEqual(
     [files.page, ...ownSweepFiles('out')].map((file) => path.relative('out', file)),
-    ['report.html', 'sweep.json', 'best', 'best.yaml', 'trials'],
+    ['report.html', 'sweep.json', '.thaw/sweep.json', 'best', 'best.yaml', 'trials'],
   );
 });

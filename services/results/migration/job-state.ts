@@ -36,13 +36,13 @@ export function migrateSchedule(stored: Stored): Stored {
 
 /** Up to version 9, a plan lists the names of the classes and their samples. */
 function migratePlan({ classSamples: _, ...stored }: Stored): Stored {
-  const { classes, stages } = stored as { readonly classes: unknown; readonly stages: readonly Stored[] };
+  const { classes, stages } = stored as { readonly classes: unknown; readonly stages?: readonly Stored[] };
   const plan = {
     release: '',
     task: 'imageClassification',
     ...stored,
     classes: Array.isArray(classes) ? classes.length : classes,
-    stages: stages.map((stage) => renamed(stage, { overlapsSteps: 'accumulatesGradients' })),
+    ...(stages && { stages: stages.map((stage) => renamed(stage, { overlapsSteps: 'accumulatesGradients' })) }),
   };
   return converted(renamed(plan, { handOverBytes: 'transferPartBytes' }), {
     artifacts: (artifacts) => renamed(artifacts, { oldGraph: 'previousGraph' }),
