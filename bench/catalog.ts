@@ -152,6 +152,11 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       accumulates: true,
       load: async () => (await import('./compile/roofline.ts')).benchRoofline,
     },
+    'cpu-step': {
+      summary: 'The LoRA step vs. transformers with PEFT, on one core',
+      options: { python: 'PROGRAM (with PEFT; default: pinned packages)' },
+      load: async () => (await import('./compile/cpu-step.ts')).benchCpuStep,
+    },
     'gpu-step': {
       summary: 'The LoRA step vs. eager and compiled PyTorch, on a GPU',
       note: 'Needs an NVIDIA GPU with 40 GB. Results accumulate.',

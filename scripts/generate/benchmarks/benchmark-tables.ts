@@ -2,6 +2,7 @@
 // Each table is followed by the command that reproduces it and the machine it was measured on.
 
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
+import type { CpuStepResult } from '../../../bench/compile/cpu-step.ts';
 import type { GpuStepResult } from '../../../bench/compile/gpu-step.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
 import type { FullSizeResult } from '../../../bench/large-video/full-size/full-size.ts';
@@ -72,6 +73,14 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
     ],
   ),
   roofline: rooflineTable,
+  'cpu-step': each<CpuStepResult>(
+    ['V-JEPA 2', 'PEFT, ms per clip', 'Thaw', 'Thaw / PEFT', 'with micro-batches of 16'],
+    ({ blocks, pixels, peft, thaw }) => [
+      `${blocks} blocks at ${pixels} px`,
+      ...[peft, thaw[0]].map((time) => time.toFixed(0)),
+      ...thaw.map((time) => (time / peft).toFixed(2)),
+    ],
+  ),
   'gpu-step': each<GpuStepResult>(
     ['method', 'step, ms per clip', 'its CPU time', 'frozen pass', 'libraries'],
     (one) => [

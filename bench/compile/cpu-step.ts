@@ -1,0 +1,51 @@
+// The CPU time of the default LoRA step of V-JEPA 2 on one core, in float32, against transformers with PEFT. PEFT computes a
+// batch of 16 clips at once. Thaw computes it in micro-batches. Neither side includes decoding or the optimizer.
+
+import { execFile } from 'node:child_process';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import { largeVideoWorkload } from '../../test/gpu/full-size.ts';
+import { writeWorkload } from '../../test/gpu/workloads.ts';
+import { peftPython } from '../../test/support/torch.ts';
+import { type BenchmarkOptions, inFolder, type Print } from '../harness/benchmark.ts';
+import { chosenPython, lastJsonLine, runScript } from '../harness/peer.ts';
+
+interface Size {
+  readonly blocks: number;
+  readonly pixels: number;
+}
+
+/** All times are milliseconds per clip, as medians. */
+export interface CpuStepResult extends Size {
+  /** In micro-batches of 2 clips, which is the default, and of 16. */
+  readonly thaw: readonly [small: number, whole: number];
+  readonly peft: number;
+}
+
+const sizes: readonly Size[] = [
+  { blocks: 12, pixels: 32 },
+  { blocks: 6, pixels: 64 },
+  { blocks: 3, pixels: 112 },
+];
+
+export async function benchCpuStep(options: BenchmarkOptions, print: Print): Promise<CpuStepResult[]> {
+  const python = await chosenPython(options.python, peftPython);
+  const results: CpuStepResult[] = [];
+  for (const size of sizes) {
+    const thaw = [await measureThaw(size, 2), await measureThaw(size, 16)] as const;
+    const peft = await runScript<number>(python, 'compile/cpu_step.py', [`${size.blocks}`, `${size.pixels}`]);
+    results.push({ ...size, thaw, peft });
+    print(JSON.stringify(results.at(-1)));
+  }
+  return results;
+}
+
+function measureThaw({ blocks, pixels }: Size, microBatch: number): Promise<number> {
+  const model = { cut: `block_${blocks - 1}_add2`, input: { size: pixels, frames: 8, segments: 1 }, head: undefined };
+  const workload = largeVideoWorkload({ ...model, pooling: 'mean' });
+  return inFolder(async (folder) => {
+    await writeWorkload(folder, { ...workload, train: { ...workload.train, microBatch }, trainers: { gpus: 0 } });
+    const args = ['--import', 'tsx', path.join(import.meta.dirname, './cpu-step-member.ts'), folder];
+    return lastJsonLine((await promisify(execFile)(process.execPath, args)).stdout);
+  });
+}
