@@ -6,7 +6,7 @@ import { describe, it, test } from 'node:test';
 import { simulate } from './simulate.ts';
 
 /** The fixed seeds, including some that once exposed a bug. */
-const fixedSeeds = [...Array.from({ length: 50 }, (_, i) => i + 1), 1941, 100_100, 502_626, 1_003_864];
+const fixedSeeds = [...Array.from({ length: 50 }, (_, i) => i + 1), 1941, 100_100, 502_626, 1_003_864, 4_150_531_487];
 const freshSeedCount = 10;
 
 async function assertSeedPasses(seed: number): Promise<void> {

@@ -51,6 +51,16 @@ test('a trainer does not extract features that are already stored', async () => 
   assert.deepEqual([reports, extracted], [[[0], [0]], []]);
 });
 
+test('a trainer reports a finished chunk again if it gets that chunk back', async () => {
+  const { reports, extracted, uploads, assign } = aPass();
+  await assign([1]);
+  uploads[0]?.();
+  await assign([]);
+  reports.length = 0;
+  await assign([1]);
+  assert.deepEqual([reports, extracted], [[[0, 1]], [[1]]]);
+});
+
 test('a trainer ignores an outdated assignment to extract features', async () => {
   const { inbox, extracted, ended, assign } = aPass();
   await assign([1], 7);

@@ -122,8 +122,8 @@ export async function extractChunks({ link, revision, extractor, featureWork }: 
       assigned?.revision === revision ? assigned.chunks.filter((one) => !started.has(one)) : [];
     if (!assigned || chunk === undefined) {
       await nextAssignment();
-      // A lost trainer may have stored a chunk without reporting it.
-      if (link.chunks()?.chunks.some((one) => missingRows[one] === 0)) report(null);
+      // A lost trainer may have stored a chunk without reporting it, and one that has returned may get its own chunk again.
+      if (link.chunks()?.chunks.some((one) => finished.includes(one))) report(null);
       continue;
     }
     started.add(chunk);
