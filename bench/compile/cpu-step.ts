@@ -1,5 +1,5 @@
-// The CPU time of the default LoRA step of V-JEPA 2 on one core, in float32, against transformers with PEFT. PEFT computes a
-// batch of 16 clips at once. Thaw computes it in micro-batches. Neither side includes decoding or the optimizer.
+// The CPU time of the default LoRA step of V-JEPA 2 on one core, against transformers with PEFT. PEFT computes a
+// batch of 16 clips at once. Thaw computes it in micro-batches of two. Neither side includes decoding or the optimizer.
 
 import { execFile } from 'node:child_process';
 import path from 'node:path';
@@ -15,11 +15,16 @@ interface Size {
   readonly pixels: number;
 }
 
+/** `bfloat16` is Thaw's default and PyTorch's autocast. It is absent if the CPU has no instructions for it. */
+interface Times {
+  readonly float32: number;
+  readonly bfloat16?: number;
+}
+
 /** All times are milliseconds per clip, as medians. */
 export interface CpuStepResult extends Size {
-  /** In micro-batches of 2 clips, which is the default, and of 16. */
-  readonly thaw: readonly [small: number, whole: number];
-  readonly peft: number;
+  readonly thaw: Times;
+  readonly peft: Times;
 }
 
 const sizes: readonly Size[] = [
@@ -32,19 +37,20 @@ export async function benchCpuStep(options: BenchmarkOptions, print: Print): Pro
   const python = await chosenPython(options.python, peftPython);
   const results: CpuStepResult[] = [];
   for (const size of sizes) {
-    const thaw = [await measureThaw(size, 2), await measureThaw(size, 16)] as const;
-    const peft = await runScript<number>(python, 'compile/cpu_step.py', [`${size.blocks}`, `${size.pixels}`]);
+    const peft = await runScript<Times>(python, 'compile/cpu_step.py', [`${size.blocks}`, `${size.pixels}`]);
+    const float32 = await measureThaw(size, { matmulPrecision: 'float32' });
+    const thaw = { float32, ...(peft.bfloat16 && { bfloat16: await measureThaw(size, {}) }) };
     results.push({ ...size, thaw, peft });
     print(JSON.stringify(results.at(-1)));
   }
   return results;
 }
 
-function measureThaw({ blocks, pixels }: Size, microBatch: number): Promise<number> {
+function measureThaw({ blocks, pixels }: Size, trainers: object): Promise<number> {
   const model = { cut: `block_${blocks - 1}_add2`, input: { size: pixels, frames: 8, segments: 1 }, head: undefined };
   const workload = largeVideoWorkload({ ...model, pooling: 'mean' });
   return inFolder(async (folder) => {
-    await writeWorkload(folder, { ...workload, train: { ...workload.train, microBatch }, trainers: { gpus: 0 } });
+    await writeWorkload(folder, { ...workload, trainers: { gpus: 0, ...trainers } });
     const args = ['--import', 'tsx', path.join(import.meta.dirname, './cpu-step-member.ts'), folder];
     return lastJsonLine((await promisify(execFile)(process.execPath, args)).stdout);
   });

@@ -1,5 +1,6 @@
 """Prints the CPU milliseconds per clip of V-JEPA 2's forward and backward pass with PEFT's LoRA, as cpu-step-member.ts does for Thaw.
 The arguments are the number of blocks and the frame size."""
+import json
 import statistics
 import sys
 import time
@@ -20,11 +21,16 @@ trainable = [one for one in encoder.parameters() if one.requires_grad]
 clips = torch.randn(CLIPS, 8, 3, pixels, pixels)
 
 
-def measure():
+def measure(is_autocast):
     start = time.process_time()
-    torch.autograd.grad(encoder(clips).last_hidden_state.square().mean(), trainable)
+    with torch.autocast("cpu", torch.bfloat16, is_autocast):
+        loss = encoder(clips).last_hidden_state.float().square().mean()
+    torch.autograd.grad(loss, trainable)
     return 1000 * (time.process_time() - start) / CLIPS
 
 
-measure()
-print(statistics.median(measure() for _ in range(PASSES)))
+has_bfloat16 = torch.cpu._is_avx512_bf16_supported()
+times = {}
+for name in ["float32", "bfloat16"][: 1 + has_bfloat16]:
+    times[name] = statistics.median([measure(name == "bfloat16") for _ in range(1 + PASSES)][1:])
+print(json.dumps(times))

@@ -10,6 +10,7 @@ import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import type { WeightSpec } from '@thaw/graph/layers/layer.ts';
 import type { StageStatistics } from '@thaw/graph/stages/batch-statistics.ts';
+import { frozenKernels } from '@thaw/graph/weights/fed-weights.ts';
 import type { JobPlan, StagePlan } from '@thaw/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { RuleEffect } from '@thaw/job/rules/rule.ts';
@@ -119,4 +120,13 @@ export interface CopySeconds {
   readonly making: number;
   /** Decoding one view from the copy. */
   readonly reading: number;
+}
+
+/** The large frozen matrices by which a stage's step multiplies. */
+export function frozenSuffixKernels({ layers }: Graph, { partition, trainable }: PreparedStage): WeightSpec[] {
+  const suffix = layers.filter(({ path }) => partition.suffix.includes(path));
+  return frozenKernels(
+    suffix,
+    trainable.map(({ name }) => name),
+  );
 }

@@ -1,6 +1,7 @@
 // All rules, in the order in which they resolve a job. The last ones are here, because they need the stages' costs.
 
 import { boundedSplits } from '@thaw/datasets/data-spec.ts';
+import { allAdapters } from '@thaw/graph/stages/select.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { batchRules } from '@thaw/job/rules/batch-rules.ts';
 import { denseRules } from '@thaw/job/rules/dense-rules.ts';
@@ -12,11 +13,12 @@ import type { Rule, RuleContext, RuleText } from '@thaw/job/rules/rule.ts';
 import { stageRules } from '@thaw/job/rules/stage-rules.ts';
 import { videoRules } from '@thaw/job/rules/video-recipe.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { withActivationCheckpoints, withoutFusedCheckpoints } from './activation-checkpoints.ts';
 import { jobRepaysCompilation } from './compile-default.ts';
 import { jobCopyFormat, onCopies, withCopyStages } from './copy-stages.ts';
 import { withMergedShards } from './head-batches.ts';
-import type { PreparedJob } from './prepared-job.ts';
+import { frozenSuffixKernels, type PreparedJob, type PreparedStage } from './prepared-job.ts';
 import { withStageBoundaries } from './stage-boundaries.ts';
 
 interface PlannedFacts extends RuleContext, Pick<PreparedJob, 'graph' | 'stages' | 'manifest' | 'weights'> {
@@ -84,7 +86,23 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
         ? { ...job, stages: withoutFusedCheckpoints({ ...facts, job: compiled(job) }, facts.stages) }
         : job,
   },
+  {
+    name: 'cpu-matmuls',
+    when: 'a video job trains adapters in a wide transformer on CPUs',
+    sets: 'prepared copies of the frozen matrices for the training step, in bfloat16 if the CPU has instructions for it',
+    why: 'A step would spend most of its time reading float32 weights.',
+    apply: (job, facts) =>
+      hasClips(facts.spec) && job.trainers.gpus === 0 && job.trainers.engine === 'tensorflow'
+        ? { ...job, stages: job.stages.map((stage, index) => withFrozenMatmuls(stage, index, facts)) }
+        : job,
+  },
 ];
+
+function withFrozenMatmuls(stage: ResolvedStage, index: number, { spec, graph, stages }: PlannedFacts): ResolvedStage {
+  const isWide = frozenSuffixKernels(graph, stages[index] as PreparedStage).length > 0;
+  const frozenMatmuls = spec.trainers.products ?? 'bfloat16';
+  return isWide && stage.select.includes(allAdapters) ? { ...stage, frozenMatmuls } : stage;
+}
 
 export const allRules: readonly RuleText[] = [
   boundedSplits,

@@ -34,7 +34,7 @@ import { gpuFeeding, loaderBytes } from './gpu-feeding.ts';
 import { gpuHostBytes } from './gpu-host-memory.ts';
 import { inputValues } from './gpu-times.ts';
 import { mixesInput } from './mixing.ts';
-import type { PreparedJob, PreparedStage } from './prepared-job.ts';
+import { frozenSuffixKernels, type PreparedJob, type PreparedStage } from './prepared-job.ts';
 import { atLargestHead } from './stage-tensors.ts';
 
 const floatBytes = 4;
@@ -168,7 +168,10 @@ export function stageBytes(
   const prefix = block * largestLive(graph, partition.prefix);
   const evaluation = block * largestLive(graph, partition.suffix);
   const step = 2 * stage.microBatch * floatBytes * outputsOf(graph, partition.suffix) + engineVectors * gradientBytes;
-  const working = Math.max(prefix, evaluation, step) + searchBytes;
+  // One copy in float32, or two in bfloat16.
+  const prepares = stage.frozenMatmuls ? frozenSuffixKernels(graph, planned) : [];
+  const copies = floatBytes * prepares.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
+  const working = Math.max(prefix, evaluation, step) + searchBytes + copies;
   return {
     memoryBytes: processBytes + weightBytes(prepared, gradientTensors) + state + exchange + working + featureBytes,
     featureBytes,

@@ -9,7 +9,7 @@ import { hasPretrainedPrefix, widestCuts } from '@thaw/graph/stages/feature-leve
 import { chosenModel } from '@thaw/job/chosen-model.ts';
 import { videoRules } from '@thaw/job/rules/video-recipe.ts';
 import { type ResolvedStage, stageShards } from '@thaw/schedule/resolved-stage.ts';
-import { writeDeepClipModel } from '../../test/support/fixtures/clip-models.ts';
+import { writeClipModelOfWidth, writeDeepClipModel } from '../../test/support/fixtures/clip-models.ts';
 import { writeFlashClips } from '../../test/support/fixtures/flash-clips.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { gpuJobTime, stageTimes } from './gpu-job-time.ts';
@@ -81,6 +81,16 @@ it('a large job takes synchronous steps on more shards, and its head keeps its b
   assert.deepEqual(await batchesOf(20_000, 'data.shards=128'), [128, 256, 2, true, 1e-3]);
   assert.equal((await prepare(1000, 'data.shards=16')).job.stages[1]?.accumulatesGradients, true);
   assert.deepEqual(await batchesOf(1000), [8, 16, 2, undefined, 1e-3]);
+});
+
+it('only the LoRA stage of a wide model on CPUs prepares its frozen matrices', async () => {
+  await writeClipModelOfWidth(path.join(folder, 'wide-for-cpus'), 512);
+  const matmulsOf = async (...set: string[]) =>
+    (await prepare(1000, 'model.source=file:wide-for-cpus', ...set)).job.stages.map((stage) => stage.frozenMatmuls);
+  assert.deepEqual(await matmulsOf(), [undefined, 'bfloat16']);
+  assert.deepEqual(await matmulsOf('trainers.matmulPrecision=float32'), [undefined, 'float32']);
+  for (const other of ['trainers.gpus=1', 'model.source=file:model'])
+    assert.deepEqual(await matmulsOf(other), [undefined, undefined]);
 });
 
 it('a compiled stage has activation checkpoints only for the modes that need them', async () => {

@@ -63,6 +63,8 @@ export interface ResolvedStage {
   readonly checkpoints?: readonly string[];
   /** Set if the step ignores `checkpoints` when it is compiled with fused attention. */
   readonly fitsFused?: true;
+  /** Set if a CPU's step multiplies by prepared copies of the frozen matrices. bfloat16 needs instructions for it (ADR 58). */
+  readonly frozenMatmuls?: 'float32' | 'bfloat16';
 }
 
 /** The maximum number of samples that a stage reads from each split. */

@@ -74,11 +74,17 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   ),
   roofline: rooflineTable,
   'cpu-step': each<CpuStepResult>(
-    ['V-JEPA 2', 'PEFT, ms per clip', 'Thaw', 'Thaw / PEFT', 'with micro-batches of 16'],
+    [
+      'V-JEPA 2',
+      'PEFT in float32, ms per clip',
+      'PEFT with autocast',
+      'Thaw in float32',
+      'Thaw with bfloat16 (default)',
+    ],
     ({ blocks, pixels, peft, thaw }) => [
       `${blocks} blocks at ${pixels} px`,
-      ...[peft, thaw[0]].map((time) => time.toFixed(0)),
-      ...thaw.map((time) => (time / peft).toFixed(2)),
+      peft.float32.toFixed(0),
+      ...[peft.bfloat16, thaw.float32, thaw.bfloat16].map((time) => (time ? (time / peft.float32).toFixed(2) : '')),
     ],
   ),
   'gpu-step': each<GpuStepResult>(

@@ -65,7 +65,8 @@ export const trainersSchema = z
         .optional()
         .describe(
           'Precision of matmuls and convolutions; everything else stays float32. The default on GPUs from Ampere ' +
-            'on is bfloat16 in a compiled backbone and otherwise TF32; float32 turns both off. bfloat16 (mixed ' +
+            'on is bfloat16 in a compiled backbone and otherwise TF32. On CPUs with instructions for it, the LoRA step of a video job ' +
+            'multiplies by its frozen weights in bfloat16. float32 turns all of these off. bfloat16 (mixed ' +
             'precision) needs AVX-512 BF16, AMX or a GPU from Ampere on. Affects the trained weights.',
         ),
     }),

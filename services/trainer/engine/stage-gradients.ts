@@ -5,6 +5,7 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Label } from '@thaw/common/labels/label.ts';
 import type { Call } from '@thaw/graph/layers/layer-kind.ts';
 import { bucketOf, partitionIn } from '@thaw/graph/length-buckets.ts';
+import { frozenKernels } from '@thaw/graph/weights/fed-weights.ts';
 import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { type Values, weightsOf } from '../model/affine.ts';
 import { dropoutMask, dropoutRate } from '../model/dropout-mask.ts';
@@ -32,7 +33,7 @@ import { withTrainingRemedies } from './gpu-memory-error.ts';
 import { matchedTargets } from './matched-targets.ts';
 import { type MeasuredMoments, measureMoments } from './measured-moments.ts';
 import type { StagePrefix } from './stage-prefix.ts';
-import type { DeviceTrace, Feed, TensorFunction, UploadedInputs } from './tensor-function.ts';
+import type { DeviceTrace, Feed, FrozenMatrices, TensorFunction, UploadedInputs } from './tensor-function.ts';
 
 type StageGradients = Pick<
   StageProgram,
@@ -197,7 +198,16 @@ function compileGradients(
     trace?.compiler?.begin(false);
     const flat = grads.map((gradient) => tf.reshape(gradient, [-1]));
     return [trace ? paddedRows(flat) : tf.concat(flat), ...extraOutputs, ...measured.take()];
-  });
+  }, frozenMatricesOf(program));
+}
+
+function frozenMatricesOf({ options, suffix }: Program): FrozenMatrices | undefined {
+  const { frozenMatmuls: precision, trainable, value } = options;
+  const names = frozenKernels(
+    suffix.map(({ layer }) => layer),
+    trainable,
+  ).map(({ name }) => name);
+  return precision && { matrices: names.map(value), precision };
 }
 
 /** Computes the outputs in training mode, with the same dropout masks and batch statistics as compileGradients(). */

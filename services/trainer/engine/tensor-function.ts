@@ -4,6 +4,7 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import type { MatmulPrecision } from '@thaw/job/resolved-job.ts';
 import type { Compiler } from '../model/execute.ts';
 import type { DeviceTensor } from './device/device.ts';
 import type { GraphOps } from './device/graph-ops.ts';
@@ -80,8 +81,15 @@ export interface UploadedInputs {
 /** Creates a tensor with its own copy of the values, so the source may change afterward. */
 export type Upload = (tensor: Tensor) => tf.Tensor;
 
+/** Fed weights that never change while a computation exists. TensorFlow on a CPU prepares copies of them for its matmuls. */
+export interface FrozenMatrices {
+  readonly matrices: readonly tf.Tensor[];
+  /** bfloat16 applies only if the CPU has instructions for it. */
+  readonly precision: MatmulPrecision;
+}
+
 /** Compiles a computation for the engine. */
-export type Compile = <Argument>(build: Build<Argument>) => TensorFunction<Argument>;
+export type Compile = <Argument>(build: Build<Argument>, frozen?: FrozenMatrices) => TensorFunction<Argument>;
 
 /** Runs a computation eagerly, operation by operation. */
 export const runEagerly: Compile = <Argument>(build: Build<Argument>): TensorFunction<Argument> => {

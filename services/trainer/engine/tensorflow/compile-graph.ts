@@ -7,13 +7,25 @@ import type { CompileMode } from '@thaw/job/compilation.ts';
 import { type Device, disposeAll, settled } from '../device/device.ts';
 import { graphOps } from '../device/graph-ops.ts';
 import type { EngineOptions } from '../engine.ts';
-import type { Build, Compile, DeviceTrace, Feed, Origin, TensorFunction, UploadedInputs } from '../tensor-function.ts';
+import type {
+  Build,
+  Compile,
+  DeviceTrace,
+  Feed,
+  FrozenMatrices,
+  Origin,
+  TensorFunction,
+  UploadedInputs,
+} from '../tensor-function.ts';
 import { compilerOf } from '../xla/compiler.ts';
 import { link, type TapeSignature } from '../xla/link.ts';
 import { Tape } from '../xla/tape.ts';
 import type { Executable, TensorflowBackend } from './backend.ts';
 import { type ChunkHeight, chunkedRows, rowsPerChunk } from './chunked-rows.ts';
+import { cpuFeatures } from './cpu-features.ts';
+import { withFrozenMatmuls } from './frozen-matmul.ts';
 import { buildGraph, type GraphBuilder, type Node } from './graph.ts';
+import { hasBfloat16 } from './mixed-precision.ts';
 import { type Constant, specOf } from './tensor-memory.ts';
 
 interface Program<Argument> {
@@ -44,11 +56,11 @@ export function compileGraphs(
   const hidesShapes = device !== null && gpus === 0;
   const newGraph = (): GraphBuilder => buildGraph(library, products, hidesShapes);
   const building = { backend, device, newGraph, compileMode, chunkHeight, feedsConstants: isBrief || device !== null };
-  return <Argument>(build: Build<Argument>): TensorFunction<Argument> => {
+  return <Argument>(build: Build<Argument>, frozen?: FrozenMatrices): TensorFunction<Argument> => {
     let program: Program<Argument> | null = null;
     const call = (argument: Argument, uploaded?: UploadedInputs): tf.Tensor[] => {
       const isFirst = program === null;
-      program ??= compile(building, build, argument);
+      program ??= compile({ ...building, frozen: device ? undefined : frozen }, build, argument);
       const { run } = program;
       const outputs = tf.tidy(() => run(argument, uploaded).map(tensorOf));
       // The first run allocates several times the size of the graph's constants, mostly for temporary copies.
@@ -108,10 +120,11 @@ interface Building {
   readonly feedsConstants: boolean;
   readonly chunkHeight: ChunkHeight;
   readonly compileMode: CompileMode;
+  readonly frozen?: FrozenMatrices | undefined;
 }
 
 function compile<Argument>(building: Building, build: Build<Argument>, argument: Argument): Program<Argument> {
-  const { backend, device, compileMode, feedsConstants, chunkHeight } = building;
+  const { backend, device, compileMode, feedsConstants, chunkHeight, frozen } = building;
   const isCompiled = device && compileMode !== 'off';
   const graph = isCompiled ? new Tape(buildGraph(backend.library), compileMode !== 'float32') : building.newGraph();
   const tape = graph instanceof Tape ? graph : null;
@@ -124,12 +137,25 @@ function compile<Argument>(building: Building, build: Build<Argument>, argument:
     inputs.push(node);
     return node;
   };
+  /** The data of tensors that are fed in place of constants or of frozen matrices, which the program keeps alive. */
+  const retained: object[] = [];
+  const matmuls =
+    frozen &&
+    withFrozenMatmuls(graph, {
+      backend,
+      isRounded: frozen.precision === 'bfloat16' && hasBfloat16(cpuFeatures().join(' ')),
+      feed(copy, placeholder) {
+        retained.push(copy.dataId);
+        feeds.push({ make: () => copy, origin: 'weight' });
+        inputs.push(placeholder);
+      },
+    });
   const feed: Feed<Argument> = (make, origin) => {
     const first = backend.whileBuilding(null, () => make(argument));
-    return tensorOf(backend.tensorOf(addInput(first, { make, origin })));
+    const placeholder = addInput(first, { make, origin });
+    if (frozen?.matrices.includes(first)) matmuls?.freeze(placeholder, first);
+    return tensorOf(backend.tensorOf(placeholder));
   };
-  /** The data of tensors that are fed in place of constants, which the program keeps alive. */
-  const retained: object[] = [];
   const inputFor = (tensor: tf.TensorInfo): Node | undefined => {
     if (!feedsConstants || elementsOf(tensor.shape) <= smallConstantMax) return undefined;
     if (tape?.isCompiling && tensor.shape.length > 1 && backend.isOnes(tensor.dataId))
@@ -153,7 +179,7 @@ function compile<Argument>(building: Building, build: Build<Argument>, argument:
   const trace = tape ? { ...access, compiler: compilerOf(tape, access, compileMode) } : access;
   const outputs: Node[] = [];
   const tensors = tf.tidy(() =>
-    backend.whileBuilding({ graph, inputFor }, () => {
+    backend.whileBuilding({ graph: matmuls ?? graph, inputFor }, () => {
       const built = [...build(feed, chunkedRows(backend, graph, chunkHeight), device && trace)];
       // Each output gets its own node, so that even a fed input can be fetched.
       for (const { dataId } of built) outputs.push(...graph.operation('Identity', [backend.nodeOf(dataId)]));

@@ -27,6 +27,8 @@ export interface Node extends NodeOutput {
   readonly dtype: ElementType;
   /** Set if a logically float32 node is stored as float16 or bfloat16, such as a half-precision weight. */
   readonly half?: HalfType | undefined;
+  /** Set for a bfloat16 matrix whose matmuls run in bfloat16, whatever the graph's precision is. */
+  readonly isRounded?: boolean;
   /** Set for a matrix that is fed transposed: the placeholder, which matmuls read directly. */
   readonly transpose?: Node | undefined;
 }
@@ -142,7 +144,9 @@ export function buildGraph(
       const all = rawInputs.flat();
       // These operations only move data, so they stay in 16 bits and only the embedding rows in use are cast.
       const preserved = type === 'Reshape' || type === 'GatherV2' ? all[0]?.half : undefined;
-      const half = matmulPrecision === 'bfloat16' && isLargeMatmul(type, all) ? 'BF16' : preserved;
+      const isRounded =
+        all.some((node) => node.isRounded) || (matmulPrecision === 'bfloat16' && isLargeMatmul(type, all));
+      const half = isRounded ? 'BF16' : preserved;
       const castInput = (node: Node): Node => converted(node, half, all);
       const inputs = rawInputs.map((input) => ('oper' in input ? castInput(input) : input.map(castInput)));
       const description = begin(type);

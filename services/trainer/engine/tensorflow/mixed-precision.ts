@@ -14,6 +14,11 @@ export function isLargeMatmul(type: string, inputs: readonly { readonly shape: r
   return convolutions.has(type) || (type === 'MatMul' && inputs.every(({ shape }) => Math.min(...shape) >= sideMin));
 }
 
+/** `cpuFeatures` is separated by spaces, as in an engine class. */
+export function hasBfloat16(cpuFeatures: string): boolean {
+  return /\b(avx512|amx)_bf16\b/.test(cpuFeatures);
+}
+
 /**
  * Returns the engine class for bfloat16 matmuls. Its version string is part of cache keys, so its features, stages and
  * determinism checks are never confused with those of float32. Throws EngineUnavailable.
@@ -23,7 +28,7 @@ export function withBfloat16Matmul<Class extends Record<'version' | 'cpuFeatures
 ): Class {
   const { version, cpuFeatures, gpu } = engineClass;
   const capability = capabilityOf(gpu);
-  if (capability === null ? /\b(avx512|amx)_bf16\b/.test(cpuFeatures) : capability >= bfloat16CapabilityMin)
+  if (capability === null ? hasBfloat16(cpuFeatures) : capability >= bfloat16CapabilityMin)
     return { ...engineClass, version: `${version}, products in bfloat16` };
   const [found, expected] =
     gpu === ''
