@@ -43,10 +43,12 @@ for (const precision of ['float32', 'bfloat16'] as const) {
       skip,
     }, () => {
       const [x, matrix] = [filled([rows, 64]), filled([64, columns])];
+      const initial = tensorflowBackend().numDataIds();
       const expected = outputAndGradient(x, matrix);
       const held = tensorflowBackend().numDataIds();
       const found = outputAndGradient(x, matrix, { matrices: [matrix], precision });
-      assert.equal(tensorflowBackend().numDataIds(), held);
+      // Tracing a custom gradient leaves some symbolic tensors behind in both runs.
+      assert.equal(tensorflowBackend().numDataIds() - held, held - initial);
       const isRounded = precision === 'bfloat16' && hasBfloat16(cpuFeatures().join(' '));
       const [least, most] = isRounded ? [1e-4, 1e-2] : [0, 1e-5];
       for (const [index, values] of found.entries()) {
