@@ -43,6 +43,7 @@ for (const precision of ['float32', 'bfloat16'] as const) {
       skip,
     }, () => {
       const [x, matrix] = [filled([rows, 64]), filled([64, columns])];
+      outputAndGradient(x, matrix);
       const initial = tensorflowBackend().numDataIds();
       const expected = outputAndGradient(x, matrix);
       const held = tensorflowBackend().numDataIds();
