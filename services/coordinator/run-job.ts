@@ -15,6 +15,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { readabilityCheck } from '@thaw/datasets/remote/object-faults.ts';
+import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import { sharedFeatureFolder } from '@thaw/plan/feature-space.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { canPreprocess, preprocessingPlan } from '@thaw/plan/preprocessing-pods.ts';
@@ -64,6 +65,8 @@ import { brokerWait, type WaitReporter } from './waiting.ts';
 export interface RunOptions extends StartOptions {
   /** The claimed output folder. */
   readonly out: string;
+  /** The claimed folder of `output.modelUri`. */
+  readonly modelBucket?: BucketRoot | undefined;
   readonly natsUrls: NatsUrls;
   /** How long to wait for an unreachable broker. Defaults to 30 s. */
   readonly brokerMilliseconds?: number;
@@ -267,7 +270,7 @@ async function coordinate({
     preprocessors,
     trainerSlots: options.trainerSlots && trainerSlotsIn(availableMemory(), needs, options.trainerSlots),
     isReplaced: options.replaced !== undefined,
-    exporter: resultExporter({ out, prepared, blobs, clock: systemClock }),
+    exporter: resultExporter({ out, prepared, blobs, clock: systemClock, modelBucket: options.modelBucket }),
     replan: (head) => runEstimates(prepared, options, head),
     withdraw: () => removeExport(out),
     stages: createStageCache({ cacheDirectory, bytesMax: stageBytes, since: stagesSince, blobs, log, wall }),

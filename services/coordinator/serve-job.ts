@@ -6,6 +6,7 @@ import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-erro
 import { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { isRemoteData } from '@thaw/datasets/remote/remote-files.ts';
+import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { lowerRateSettings, settingAdvice } from '@thaw/job/corrections.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
@@ -20,6 +21,7 @@ import { restartRateFactors } from './core/stages/rate-check.ts';
 import type { JobState } from './core/state/state.ts';
 import { jobFolder, withMovedHint } from './output/job-folder.ts';
 import { openToken } from './output/job-token.ts';
+import { claimModelFolder, modelUriField } from './output/model-upload.ts';
 import { claimOutput, reclaimOutput, removeStates, requireJobMarker, writeJobMarker } from './output/output-folder.ts';
 import { saveDataset } from './output/saved-dataset.ts';
 import { type JobText, readSavedJob, type SavedJob, writeSavedJob } from './output/saved-job.ts';
@@ -86,6 +88,9 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   // A job that is running must not fail for a permission that it has lost since. Its trainers report that.
   const checking = prepared.sharedBucket && !takeOver ? checkPackBucket(prepared.sharedBucket) : undefined;
   const readOnly = await Promise.race([checking, early.requested]);
+  const { modelUri } = prepared.job.output;
+  const modelBucket = modelUri === undefined ? undefined : bucketRoot(modelUri, modelUriField, s3);
+  if (modelBucket && !takeOver) await Promise.race([claimModelFolder(modelBucket, prepared.job.name), early.requested]);
   endPreparation();
   const cache = { ...options, isWorkspace: options.dismissed !== undefined };
   if (!takeOver && !history) requireRoomForCopies(prepared, cache);
@@ -114,6 +119,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
     token,
     log,
     bucketDeadline: deadline,
+    modelBucket,
     resume: resume || isContinued,
     history,
     changes,

@@ -2,6 +2,7 @@
 // problems with the dataset, but decodes no sample.
 
 import path from 'node:path';
+import { isBucketSource } from '@thaw/common/data/bucket-address.ts';
 import { type Column, type DigestColumn, TextList } from '@thaw/common/data/columns.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
@@ -30,7 +31,7 @@ import { rejectMissingClass } from './missing-classes.ts';
 import { cachedTextPrints, type ReadRemoteText } from './near-duplicates/read-text-prints.ts';
 import { similarTexts } from './near-duplicates/text-prints.ts';
 import { archivedSamples, archiveWarnings } from './remote/archived-objects.ts';
-import { isInBucket, requireBucketLabels, stampedObjects, withBucketSource } from './remote/bucket-source.ts';
+import { requireBucketLabels, stampedObjects, withBucketSource } from './remote/bucket-source.ts';
 import { filesOf as remoteFilesOf } from './remote/remote-files.ts';
 import { isOnWeb, listWeb } from './remote/web-source.ts';
 import { type IdentifiedSamples, seenSamples, trainedSamplesOf } from './sample-keys.ts';
@@ -102,7 +103,11 @@ export function withLikelyCauses(thrown: unknown, { listed, warnings }: FoundSam
  */
 export async function findSamples(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
   const ledger = new InputLedger({ ignore: spec.ignore, skipsRows: spec.missingMax !== undefined });
-  const find = isInBucket(spec.source) ? findBucketSamples : isOnWeb(spec.source) ? findWebSamples : findLocalSamples;
+  const find = isBucketSource(spec.source)
+    ? findBucketSamples
+    : isOnWeb(spec.source)
+      ? findWebSamples
+      : findLocalSamples;
   const found = await find(spec, { ...options, ledger });
   const { reading } = ledger;
   const implausible = labelWarnings(found.listed, spec, reading.labels);

@@ -1,6 +1,7 @@
-// Resolves sources to paths. An s3: source has one while its dataset is mounted.
+// Resolves sources to paths. A source in a bucket has one while its dataset is mounted.
 
 import path from 'node:path';
+import { isBucketSource } from '@thaw/common/data/bucket-address.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { WithDownloadListener } from '@thaw/fetching/download-listener.ts';
@@ -27,7 +28,7 @@ export interface IndexOptions extends WithDownloadListener {
 export async function locate(source: string, field: string, options: IndexOptions): Promise<string> {
   const [, scheme, rest = ''] = /^([a-z0-9]+):(.*)$/.exec(source) ?? [];
   if (scheme === 'example') return exampleData(rest, field, options);
-  if (scheme === 's3') {
+  if (isBucketSource(source)) {
     const location = mountedPath(source);
     if (kindOf(expandPath(location)?.folder ?? location)) return location;
     if (field.startsWith('spec.data.'))

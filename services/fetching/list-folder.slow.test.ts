@@ -6,6 +6,8 @@ import { fc } from '../../test/support/fast-check.ts';
 import { listeningPort } from '../../test/support/loopback-proxy.ts';
 import { listFolder } from './list-folder.ts';
 import { bucketRoot } from './remote-root.ts';
+import { withS3Objects } from './s3-objects.ts';
+import { s3Bucket } from './s3-server.ts';
 
 const pageKeys = 100;
 
@@ -118,8 +120,9 @@ it('a bucket listing has every object once, for any keys, page size and order of
       const next = `<IsTruncated>${to < keys.length}</IsTruncated><NextContinuationToken>${to}</NextContinuationToken>`;
       return new Response(`<ListBucketResult>${next}${contents.join('')}</ListBucketResult>`);
     };
-    const { bucket, ...root } = bucketRoot('s3://clips', 'data', { endpoint: 'http://store.invalid' });
-    const store = { ...root, bucket: { ...bucket, server: { ...bucket.server, request } } };
+    const environment = { endpoint: 'http://store.invalid' };
+    const [root, bucket] = [bucketRoot('s3://clips', 'data', environment), s3Bucket('clips', environment)];
+    const store = { ...root, bucket: withS3Objects({ ...bucket, server: { ...bucket.server, request } }) };
     const paths: string[] = [];
     await listFolder(store, '', { field: 'data', isFlat: false }, ({ objects }) => {
       paths.push(...objects.map(({ path }) => path));

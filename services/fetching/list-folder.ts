@@ -83,7 +83,7 @@ export async function listFolder(
     await Promise.all(others);
   };
 
-  await listRange('');
+  await listRange('', root.bucket.canStartAfter);
   if (!leadsToEnd(ranges.get('') as KeyRange)) {
     // This server's `start-after` does not continue its listing, so only its tokens are reliable.
     ranges.clear();

@@ -1,5 +1,6 @@
 // Reads a file from a web server or bucket: into memory with retries, or as a stream.
 
+import { etagsOf } from '@thaw/common/data/etag-stamp.ts';
 import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { RetriesExhausted, requestRetries, ServerBusy } from '@thaw/common/network/request-retries.ts';
@@ -31,6 +32,8 @@ export interface FilePart {
 export interface ReadBytes {
   readonly bytes: Buffer;
   readonly etag: string | null;
+  /** All tags of the file's version. */
+  readonly etags: readonly string[];
   /** Length of the whole file, where a part was read. */
   readonly fileBytes?: number;
 }
@@ -64,13 +67,13 @@ export async function withRemoteRetries<T>(
 }
 
 async function readOnce(file: RemoteFile, what: string, { bytesMax, part }: ReadOptions): Promise<ReadBytes> {
-  let facts: Omit<ReadBytes, 'bytes'> = { etag: null };
+  let facts: Omit<ReadBytes, 'bytes'> = { etag: null, etags: [] };
   const requireSmall = (bytes: number): void => {
     if (bytes > bytesMax) throw notRead(file, what, `it has more than ${bytesMax} bytes`);
   };
   const inspect = (response: Response): void => {
     const { start, fileBytes } = extentOf(response);
-    facts = { etag: response.headers.get('etag') };
+    facts = { etag: response.headers.get('etag'), etags: etagsOf(response.headers) };
     if (!part) requireSmall(fileBytes ?? 0);
     else if (response.status === 206 && start === part.offset && fileBytes !== undefined)
       facts = { ...facts, fileBytes };

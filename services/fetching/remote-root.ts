@@ -1,11 +1,14 @@
 // The root of a remote dataset: a folder in a bucket, or the folder of a CSV/JSONL file on a web server. Only files
 // below it are read.
 
+import type { BucketScheme } from '@thaw/common/data/bucket-address.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Bucket } from './bucket.ts';
+import { openBucket } from './open-bucket.ts';
+import { percentEncoded } from './percent-encoding.ts';
 import type { RemoteFile } from './read-remote.ts';
-import { type S3Bucket, s3Bucket } from './s3-server.ts';
-import { percentEncoded, withoutSecrets } from './source-url.ts';
+import { withoutSecrets } from './source-url.ts';
 import { webServer } from './web-server.ts';
 
 export interface RemoteRoot {
@@ -15,22 +18,27 @@ export interface RemoteRoot {
 }
 
 export interface BucketRoot extends RemoteRoot {
-  readonly bucket: S3Bucket;
+  readonly bucket: Bucket;
   /** The key prefix of all objects below the root: empty, or ending with a slash. */
   readonly prefix: string;
 }
 
-/** Opens `folder`, which is s3://BUCKET or s3://BUCKET/FOLDER. Throws JobInvalid or SettingInvalid. */
+/** Opens `folder`, which is SCHEME://BUCKET or SCHEME://BUCKET/FOLDER. Throws JobInvalid or SettingInvalid. */
 export function bucketRoot(folder: string, field: string, environment: S3Environment): BucketRoot {
-  const [, name, key = ''] = /^s3:\/\/([\w][\w.-]{1,62})(?:\/(.*))?$/s.exec(folder) ?? [];
-  if (name === undefined) throw invalidSource(field, folder, 's3://BUCKET/FOLDER or s3://BUCKET/LIST.csv');
+  const [, scheme = 's3', name, key = ''] = /^(s3|gs|az):\/\/([\w][\w.-]{1,62})(?:\/(.*))?$/s.exec(folder) ?? [];
+  if (name === undefined)
+    throw invalidSource(
+      field,
+      folder,
+      `${folder.slice(0, 2)}://BUCKET/FOLDER or ${folder.slice(0, 2)}://BUCKET/LIST.csv`,
+    );
   const prefix = key.replace(/\/+$/, '');
   if (prefix.split('/').some((part) => part === '.' || part === '..')) {
     throw invalidSource(field, folder, 'a key without the parts "." and ".."');
   }
-  const bucket = s3Bucket(name, environment);
-  const shown = `s3://${name}${prefix && `/${prefix}`}`;
+  const shown = `${scheme}://${name}${prefix && `/${prefix}`}`;
   const keyPrefix = prefix && `${prefix}/`;
+  const bucket = openBucket({ scheme: scheme as BucketScheme, name, prefix: keyPrefix }, environment);
   return {
     bucket,
     shown,

@@ -1,9 +1,11 @@
 // Parses a model source URL: `https://host/path/model.h5#sha256=…` or `s3://bucket/path/model.h5#sha256=…`.
 
+import { type BucketScheme, isBucketSource } from '@thaw/common/data/bucket-address.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { FileServer } from './file-server.ts';
-import { s3Bucket } from './s3-server.ts';
+import { openBucket } from './open-bucket.ts';
+import { percentEncoded } from './percent-encoding.ts';
 import { webServer } from './web-server.ts';
 
 export interface SourceUrl {
@@ -22,12 +24,12 @@ const fileKinds = /\.(h5|hdf5|keras|onnx|safetensors|json)$/i;
 const digestForm = '#sha256= and 64 hexadecimal digits';
 
 export function isRemote(source: string): boolean {
-  return /^(https?|s3):/.test(source);
+  return /^https?:/.test(source) || isBucketSource(source);
 }
 
-/** Parses the URL of a model file. Throws JobInvalid, and for S3 also SettingInvalid. */
+/** Parses the URL of a model file. Throws JobInvalid, and for a bucket also SettingInvalid. */
 export function parseSourceUrl(source: string, s3: S3Environment = {}): SourceUrl {
-  const address = source.startsWith('s3:') ? parseS3Url(source, s3) : parseWebUrl(source);
+  const address = isBucketSource(source) ? parseObjectUrl(source, s3) : parseWebUrl(source);
   if (isFileName(address.name) && fileKinds.test(address.name)) return address;
   throw invalidSource(
     address.shown,
@@ -61,27 +63,21 @@ function parseWebUrl(source: string): SourceUrl {
 }
 
 /** Keys are literal, as in AWS tools: they are not percent-decoded. */
-function parseS3Url(source: string, s3: S3Environment): SourceUrl {
+function parseObjectUrl(source: string, s3: S3Environment): SourceUrl {
   // A key may contain "#", so a fragment starts only after the file's extension, or with the digest.
+  const scheme = source.slice(0, 2) as BucketScheme;
   const [, bucketName, key, fragment = ''] =
-    /^s3:\/\/([\w][\w.-]{1,62})\/(.+?)(?:#((?<=\.\w+#)[^/.]*|sha256=.*))?$/.exec(source) ?? [];
-  if (bucketName === undefined || key === undefined) throw invalidSource(withoutSecrets(source), 's3://BUCKET/KEY');
+    /^\w+:\/\/([\w][\w.-]{1,62})\/(.+?)(?:#((?<=\.\w+#)[^/.]*|sha256=.*))?$/.exec(source) ?? [];
+  if (bucketName === undefined || key === undefined)
+    throw invalidSource(withoutSecrets(source), `${scheme}://BUCKET/KEY`);
   const parts = key.split('/');
   if (parts.some((part) => part === '.' || part === '..'))
     throw invalidSource(source, 'a key without the parts "." and ".."');
-  const shown = `s3://${bucketName}/${key}`;
+  const shown = `${scheme}://${bucketName}/${key}`;
   const sha256 = digestIn(fragment, shown);
   const name = lastPart(key).replace(/[^\w.+-]/g, '_');
-  const { url, server } = s3Bucket(bucketName, s3);
+  const { url, server } = openBucket({ scheme, name: bucketName, prefix: '' }, s3);
   return { url: new URL(url.href + parts.map(percentEncoded).join('/')), server, name, sha256, shown };
-}
-
-/** Percent-encodes all RFC 3986 reserved characters, so that the signed and the sent URL are identical. */
-export function percentEncoded(part: string): string {
-  return encodeURIComponent(part).replace(
-    /[!'()*]/g,
-    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
-  );
 }
 
 function digestIn(fragment: string, shown: string): string | null {

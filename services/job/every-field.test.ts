@@ -334,6 +334,7 @@ const flips: Readonly<Record<string, Flip>> = {
   'spec.activeDeadlineSeconds': flip('kubernetes', 3600),
   'spec.ttlSecondsAfterFinished': flip('kubernetes', 0),
   'spec.output.uri': flip('place', 'file:elsewhere'),
+  'spec.output.modelUri': flip('place', 'gs://models/a'),
   'spec.output.formats': flip('place', ['tfjs']),
   'spec.output.weights': flip('result', 'last'),
   'spec.output.metric': flip('result', 'loss'),

@@ -1,6 +1,7 @@
 // Facts about where a job's samples are.
 
 import { conclusivePartMin } from '@thaw/common/data/bad-sample-limit.ts';
+import { isBucketSource } from '@thaw/common/data/bucket-address.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 
 export function hasRemoteData({ data }: ResolvedJob): boolean {
@@ -38,5 +39,5 @@ export function checkedTestStride(job: ResolvedJob, testSamples: number): number
  * from a file's start.
  */
 export function readsRecordingParts({ data, model }: ResolvedJob): boolean {
-  return data.source.startsWith('s3:') && 'sampling' in model.preprocessing;
+  return isBucketSource(data.source) && 'sampling' in model.preprocessing;
 }

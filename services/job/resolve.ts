@@ -84,7 +84,10 @@ export function resolveOperation(parsed: ParsedJob, facts: Pick<JobFacts, 'hasTe
   const { metadata, spec } = parsed.job;
   return {
     trainers: resolveTrainers(parsed, facts, overrides),
-    output: { uri: spec.output.uri ?? `file:out/${metadata.name}` },
+    output: {
+      uri: spec.output.uri ?? `file:out/${metadata.name}`,
+      ...(spec.output.modelUri && { modelUri: spec.output.modelUri }),
+    },
     snapshot: spec.snapshot,
     ...(spec.bucket && { bucket: spec.bucket }),
     ...(spec.repeat && { repeat: { serve: spec.repeat.serve, keep: spec.repeat.keep } }),

@@ -193,6 +193,8 @@ export interface ResolvedCheckpoint {
 
 export interface ResolvedOutput {
   readonly uri: string;
+  /** A folder in a bucket that gets a copy of the model. */
+  readonly modelUri?: string;
   readonly formats: readonly Format[];
   /** Which weights are exported: those of the last stage's best epoch, or the final ones. */
   readonly weights: 'best' | 'last';

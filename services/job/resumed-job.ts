@@ -45,6 +45,7 @@ export function resumedJob(run: EditedRun, parsed: ParsedJob, fresh: ResolvedJob
   const { output, trainers, ...operation } = resolveOperation(parsed, { hasTensorflow }, overrides);
   // Compilation is the default for long jobs, so a correction of the epochs could change the engine.
   const { products, compile } = sourceOf((spec) => engineFields.map((field) => spec.trainers[field])).trainers;
+  const { modelUri: _modelUri, ...storedOutput } = stored.output;
   const isLimitEdited = before.data.maxBadSamples !== now.data.maxBadSamples;
   return {
     ...kept,
@@ -63,7 +64,7 @@ export function resumedJob(run: EditedRun, parsed: ParsedJob, fresh: ResolvedJob
       ...(products && { products }),
       ...(compile && { compile }),
     },
-    output: { ...stored.output, ...output, formats: sourceOf((spec) => spec.output.formats).output.formats },
+    output: { ...storedOutput, ...output, formats: sourceOf((spec) => spec.output.formats).output.formats },
   } satisfies ResolvedJob;
 }
 

@@ -2,6 +2,7 @@
 // a stopped run gets the same plan from what it has stored.
 
 import path from 'node:path';
+import { isBucketSource } from '@thaw/common/data/bucket-address.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { listPage } from '@thaw/fetching/list-objects.ts';
 import { bucketRoot } from '@thaw/fetching/remote-root.ts';
@@ -90,7 +91,7 @@ export async function sharedCacheLocation(
 ): Promise<Pick<PreparedJob, 'sharedFolder' | 'sharedBucket'>> {
   const { shared } = trainers.cache ?? {};
   if (shared === undefined) return {};
-  if (!shared.startsWith('s3:')) return { sharedFolder: path.resolve(baseDir, shared.slice('file:'.length)) };
+  if (!isBucketSource(shared)) return { sharedFolder: path.resolve(baseDir, shared.slice('file:'.length)) };
   const sharedBucket = bucketRoot(shared, field, s3);
   await listPage(sharedBucket, '', { field, isFlat: true });
   return { sharedFolder: sharedBucket.shown, sharedBucket };

@@ -10,7 +10,15 @@ import { packagesStamp, repositoryRoot } from './locations.mjs';
 /** Packages that Node loads from node_modules, because they look for native files beside themselves. */
 const native = ['sharp'];
 /** Large, rarely needed packages, each bundled separately. */
-const large = ['h5wasm', 'undici', '@aws-sdk/credential-provider-node'];
+const large = [
+  'h5wasm',
+  'undici',
+  '@aws-sdk/credential-provider-node',
+  '@azure/identity',
+  '@azure/storage-blob',
+  '@google-cloud/storage',
+  'google-auth-library',
+];
 /** ES modules with a default export and named ones, which become properties of the default. */
 const withNamedExports = ['p-map'];
 /** Files that a package loads from its own folder, by the package's name. */

@@ -114,6 +114,10 @@ export function parseSweep({ text, fileName, named, set }: GivenSweep): ParsedSw
     };
     const job = checkJob(completed, formatJobProblem);
     if (job.spec.repeat) throw new ThawError('JobInvalid', formatJobProblem(repeatProblem));
+    if (job.spec.output.modelUri) {
+      const message = 'all trials of a sweep would write to this folder; remove the field, and add it to best.yaml';
+      throw new ThawError('JobInvalid', formatJobProblem({ path: ['spec', 'output', 'modelUri'], message }));
+    }
     return { given: completed as object, job };
   };
   const parsed: ParsedSweep = { sweep, given: whole, fileName, trialJob };

@@ -62,7 +62,7 @@ export function jobText(guessed: GuessedJob, { dataPath, gpus, several, set = []
   const settings = { ...(input && { input }), ...(hasAdapters && { adapters: { rank: 8 } }) };
   const model = input || hasAdapters ? { source: guessed.model, ...settings } : guessed.model;
   const notes = [found, ...datasetNotes(guessed)];
-  const source = /^(s3:|[\w./-]+$)/.test(dataPath) ? dataPath : `file:${dataPath}`;
+  const source = /^((s3|gs|az):|[\w./-]+$)/.test(dataPath) ? dataPath : `file:${dataPath}`;
   const data = {
     source,
     ...(columns && { columns }),

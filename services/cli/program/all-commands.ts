@@ -1,6 +1,7 @@
 // Registers the commands of `thaw`, grouped by purpose for `thaw --help`.
 
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { version } from '@thaw/common/system/version.ts';
 import { requireLocalPath, requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -116,7 +117,7 @@ async function checkPaths({ cwd }: World, command: Command): Promise<void> {
   }
   for (const [index, argument] of command.registeredArguments.entries()) {
     const value = command.args[index] ?? '';
-    if (value.startsWith('s3://') && argument.description.includes('s3://')) continue;
+    if (isBucketAddress(value) && argument.description.includes('s3://')) continue;
     if (['out', 'folder'].includes(argument.name())) requireLocalPath(value, argument.name().toUpperCase());
   }
 }

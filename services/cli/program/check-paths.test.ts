@@ -13,7 +13,7 @@ for (const [line, code] of [
   ['certs s3://bucket/certs', 'NotSupported'],
   ['predict out a.png --draw s3://bucket/drawn', 'NotSupported'],
   ['label out a.png --to s3://bucket/labels', 'NotSupported'],
-  ['embed out a.png --out gs://bucket/a.npy', 'NotSupported'],
+  ['embed out a.png --out ftp://bucket/a.npy', 'NotSupported'],
   ['nearest a.npy a.png --page file/a.html', 'StorageFailed'],
   ['runs compare a b -o .', 'StorageFailed'],
   ['predict out a.png --part 3/3', 'commander.invalidArgument'],

@@ -14,7 +14,7 @@ export interface S3Environment {
   readonly endpoint?: string | undefined;
   /** `auto`, `path` or `virtual`, as in the AWS CLI's `addressing_style`. */
   readonly addressingStyle?: string | undefined;
-  /** The process environment, in which the AWS SDK looks up profiles and roles if no keys are set. */
+  /** The process environment, with Azure's storage account. The AWS SDK looks up profiles and roles in it if no keys are set. */
   readonly variables?: NodeJS.ProcessEnv | undefined;
   /** Set by a coordinator. Commands such as `thaw plan` try each request only a few times. */
   readonly outages?: OutagePolicy | undefined;
@@ -44,7 +44,9 @@ export function s3Environment(env: NodeJS.ProcessEnv): S3Environment {
   };
 }
 
-/** Removes the AWS variables, so that processes that do not use S3 cannot leak its credentials. */
+/** Removes the variables of AWS, Azure and Google, so that processes that do not use a bucket cannot leak its credentials. */
 export function withoutS3(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('AWS_')));
+  return Object.fromEntries(
+    Object.entries(env).filter(([name]) => !/^(AWS_|AZURE_|GOOGLE_APPLICATION_CREDENTIALS$)/.test(name)),
+  );
 }

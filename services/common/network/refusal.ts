@@ -57,7 +57,7 @@ const messageCharactersMax = 500;
 const secretCharactersMin = 6;
 
 /** Returns one line without credentials, URL queries or control characters. */
-function redacted(message: string, secrets: readonly string[]): string {
+export function redacted(message: string, secrets: readonly string[] = []): string {
   return secrets
     .filter(({ length }) => length >= secretCharactersMin)
     .reduce((text, secret) => text.replaceAll(secret, '…'), message)

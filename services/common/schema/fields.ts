@@ -34,19 +34,8 @@ export const emptyObject = (meaning: string) => z.strictObject({}).describe(mean
 export const source = (meaning: string, expected = 'file:PATH or example:NAME') =>
   z
     .string()
-    .regex(/^(file|example|builtin|hf|s3|https?):.+$/, {
-      error: ({ input }) =>
-        String(input).startsWith('gs:') ? googleStorageRemedy(String(input)) : `expected ${expected}`,
-    })
+    .regex(/^(file|example|builtin|hf|s3|gs|az|https?):.+$/, `expected ${expected}`)
     .describe(meaning);
-
-/** Google Cloud Storage is read through its S3 API. */
-export function googleStorageRemedy(address: string): string {
-  return (
-    `for Google Cloud Storage, use ${address.replace(/^gs:/, 's3:')} with AWS_ENDPOINT_URL=https://storage.googleapis.com, ` +
-    'AWS_REGION=auto, and an HMAC key (`gcloud storage hmac create ACCOUNT`) as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'
-  );
-}
 
 /** A byte count in Kubernetes quantity notation. */
 export const byteQuantity = (meaning: string) =>

@@ -10,6 +10,7 @@ import { withSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import { slotPrefix } from '@thaw/common/tensors/state-names.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { csvText } from '@thaw/common/text/csv-text.ts';
+import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/graph/adapters/merge-adapters.ts';
 import { withoutPackedAttention } from '@thaw/graph/packed-attention.ts';
@@ -55,12 +56,15 @@ import type { ResultExporter } from '../runtime/ports.ts';
 import { buildReport, testedFold } from './build-report.ts';
 import { duplicateReport } from './duplicate-report.ts';
 import { finalWeights, weightsDigest } from './final-weights.ts';
+import { uploadModel } from './model-upload.ts';
 
 export interface ExportOptions {
   readonly out: string;
   readonly prepared: PreparedJob;
   readonly blobs: BlobStore;
   readonly clock: Pick<Clock, 'wall'>;
+  /** The folder of `output.modelUri`. */
+  readonly modelBucket?: BucketRoot | undefined;
 }
 
 function missingSamples({ missing }: PreparedJob): Pick<Report, 'missingSamples'> {
@@ -96,9 +100,11 @@ export function resultExporter(options: ExportOptions): ResultExporter {
       const { digest } = chosenWeights(state).stored;
       const what = `state ${digest}`;
       const isIgnored = (name: string): boolean => name.startsWith(slotPrefix);
-      return withSafetensors(await blobs.file(digest), { what, isIgnored }, (stored) =>
+      const result = await withSafetensors(await blobs.file(digest), { what, isIgnored }, (stored) =>
         writeResult(state, finalWeights(prepared.graph, prepared.weights, stored, what), { ...options, prepared }),
       );
+      if (options.modelBucket) await uploadModel(options.modelBucket, prepared.job.name, options.out);
+      return result;
     },
   };
 }

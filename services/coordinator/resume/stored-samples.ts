@@ -2,6 +2,7 @@
 // in a bucket that have changed become bad samples, within the job's limit.
 
 import { badSampleLimitOf, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
+import { isBucketSource } from '@thaw/common/data/bucket-address.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { groupBy } from '@thaw/common/data/group-by.ts';
 import { columnsOf, type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
@@ -244,7 +245,7 @@ function stampsByFile({ sets }: DataManifest): Map<string, string | undefined> {
 }
 
 function openRoot(root: string, { s3 = {} }: ResumeOptions) {
-  return root.startsWith('s3:') ? bucketRoot(root, field, s3) : webRoot(`${root}/`, field);
+  return isBucketSource(root) ? bucketRoot(root, field, s3) : webRoot(`${root}/`, field);
 }
 
 function unavailableWarning(samples: NonNullable<PreparedJob['unavailable']>): string {

@@ -1,5 +1,6 @@
 // Proposes a minimal job for a dataset, and checks the proposal by listing the dataset as the job would.
 
+import { isBucketSource } from '@thaw/common/data/bucket-address.ts';
 import type { DataReading } from '@thaw/common/data/data-reading.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
@@ -23,7 +24,7 @@ import { findTables, mainTable } from '../formats/joins/find-tables.ts';
 import { splitFlags } from '../formats/joins/split-flags.ts';
 import { missingText } from '../formats/tables/missing.ts';
 import { tarsAt } from '../formats/tars/tar-shards.ts';
-import { isInBucket, type MountOptions, requireBucketLabels, withBucketSource } from '../remote/bucket-source.ts';
+import { type MountOptions, requireBucketLabels, withBucketSource } from '../remote/bucket-source.ts';
 import type { SampleList } from '../sample-list.ts';
 import { assignSplits, completeReading } from '../splits/assign-splits.ts';
 import { requireClasses } from '../splits/class-checks.ts';
@@ -66,7 +67,7 @@ export function guessJob(
   named?: ColumnNames,
   access: Pick<MountOptions, 's3' | 'fetching'> = {},
 ): Promise<GuessedJob> {
-  if (!isInBucket(source)) return guessAt(source, given, named);
+  if (!isBucketSource(source)) return guessAt(source, given, named);
   return withBucketSource(source, { ...access, field: sourceField }, async (location) => {
     const guessed = await guessAt(location, given, named);
     return { ...guessed, ...withAddresses({ reading: guessed.reading, warnings: guessed.warnings }) };

@@ -1,4 +1,4 @@
-// Mounts the dataset that an s3:// source names, so that it is read like one on a disk.
+// Mounts the dataset that a source in a bucket names, so that it is read like one on a disk.
 
 import path from 'node:path';
 import { type Column, DigestColumn } from '@thaw/common/data/columns.ts';
@@ -25,10 +25,6 @@ const fileNames = /\.(csv|tsv|txt|jsonl?|ndjson|parquet|tar|tgz|gz|zip|xlsx?)$/i
 /** A table may lie at the top of a bucket with unrelated data. Beyond this, only the folders that it names are listed. */
 const objectsNearFileMax = 3_000_000;
 
-export function isInBucket(source: string): boolean {
-  return source.startsWith('s3:');
-}
-
 /** Throws NotSupported for annotations of images, because reading those requires the header of every image. */
 export function requireBucketLabels(source: string, labels: LabelKind | undefined, field = 'spec.data.source'): void {
   if (!labelRules(labels).imageAnnotation) return;
@@ -53,7 +49,7 @@ export async function withBucketSource<T>(
 /** Lists the folder that contains a source's samples. */
 export async function listedBucket(source: string, options: MountOptions): Promise<BucketFolder> {
   const open = (folder: string) => new BucketFolder(bucketRoot(folder, options.field, options.s3 ?? {}), options);
-  const parentOf = (address: string) => /^(s3:\/\/.+)\/[^/]+$/.exec(address)?.[1];
+  const parentOf = (address: string) => /^(\w+:\/\/.+)\/[^/]+$/.exec(address)?.[1];
   const pattern = expandPath(source);
   const folder = pattern?.folder ?? (options.isFile || fileNames.test(source) ? parentOf(source) : undefined);
   const own = open(folder ?? source);

@@ -64,8 +64,8 @@ test('an ETag matches its stamp with or without quotes and W/, and stored stamps
     for (const listed of spellings) {
       const stored = listed === `"${md5}"` ? md5 : createHash('sha256').update(listed).digest('hex').slice(0, 32);
       assert.equal(etagStamp(listed), stored);
-      for (const sent of spellings) requireStamp('a', sent, stored);
-      assert.throws(() => requireStamp('a', `"${bare}0"`, stored), { code: 'DataInvalid' });
+      for (const sent of spellings) requireStamp('a', [sent], stored);
+      assert.throws(() => requireStamp('a', [`"${bare}0"`], stored), { code: 'DataInvalid' });
     }
   }
 });

@@ -1,6 +1,6 @@
 // Access to the samples of a dataset in a bucket or on a web server.
 
-import { requireStamp } from '@thaw/common/data/etag-stamp.ts';
+import { etagsOf, requireStamp } from '@thaw/common/data/etag-stamp.ts';
 import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles, RemoteSample } from '@thaw/common/data/remote-files.ts';
@@ -22,15 +22,15 @@ export function filesOf(root: RemoteRoot | BucketRoot, hasEtags: boolean): Remot
       const part = offset === undefined ? undefined : { offset, bytes: length };
       if (part?.bytes === 0) return Buffer.alloc(0);
       const bytesMax = isPreview ? viewedBytesMax : sampleBytesMax;
-      const { bytes, etag } = await readRemote(file, 'a sample', { bytesMax, part, isOptional: isPreview });
-      if (hasEtags) requireStamp(file.shown, etag, stamp);
+      const { bytes, etags } = await readRemote(file, 'a sample', { bytesMax, part, isOptional: isPreview });
+      if (hasEtags) requireStamp(file.shown, etags, stamp);
       return bytes;
     },
     stream({ path, stamp, offset, bytes = 0 }, skipped) {
       const file = root.fileAt(path);
       const range = remainderOf(offset === undefined ? { offset: 0 } : { offset, bytes }, skipped);
       return streamRemote(file, 'a sample', range, ({ headers }) => {
-        if (hasEtags) requireStamp(file.shown, headers.get('etag'), stamp);
+        if (hasEtags) requireStamp(file.shown, etagsOf(headers), stamp);
       });
     },
     async addressOf(path) {
@@ -51,5 +51,5 @@ export function remoteSample(manifest: Pick<DataManifest, 'sets'>, { set, index 
 }
 
 export function isRemoteData(source: string): boolean {
-  return /^(s3|https?):/.test(source);
+  return /^(s3|gs|az|https?):/.test(source);
 }

@@ -202,7 +202,7 @@ export class BucketFolder implements Storage {
       const bytes = Math.min(length, object.bytes - offset);
       if (bytes <= 0) return Buffer.alloc(0);
       const read = await readRemote(remote, this.#options.field, { bytesMax: bytes, part: { offset, bytes } });
-      if (bareEtag(read.etag ?? '') === bareEtag(object.etag)) return read.bytes;
+      if (read.etags.map(bareEtag).includes(bareEtag(object.etag))) return read.bytes;
       throw new ThawError('DataInvalid', `${remote.shown} changed while it was being read`);
     });
   }

@@ -6,22 +6,23 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { disk } from './disk.ts';
 import type { Storage } from './storage.ts';
 
-const mountPoint = '/s3:/';
+/** The start of a mounted path, with the scheme as its group. */
+export const mountPoint = /\/(s3|gs|az):\//;
 
 const mounts = new Set<{ readonly root: string; readonly storage: Storage }>();
 
-/** The path of an s3:// address. */
+/** The path of an address in a bucket. */
 export function mountedPath(address: string): string {
-  return mountPoint + address.slice('s3://'.length).replace(/\/+/g, '/').replace(/\/$/, '');
+  return `/${address}`.replace(/\/+/g, '/').replace(/\/$/, '');
 }
 
 export function isMountedPath(location: string): boolean {
-  return location.startsWith(mountPoint);
+  return location.search(mountPoint) === 0;
 }
 
 /** The inverse of mountedPath(). Any other path is returned unchanged. */
 export function mountedAddress(location: string): string {
-  return isMountedPath(location) ? `s3://${location.slice(mountPoint.length)}` : location;
+  return isMountedPath(location) ? location.replace(mountPoint, '$1://') : location;
 }
 
 /** Runs `work` with `storage` at the path `root`. Its errors name addresses instead of paths. */
@@ -58,16 +59,16 @@ export const kindOf = (location: string): ReturnType<Storage['kindOf']> => stora
  */
 export function resolveListed(folder: string, listed: string): string | null {
   const location = path.resolve(folder, listed);
-  return folder.startsWith(mountPoint) && !storageOf(location).isRemote ? null : location;
+  return isMountedPath(folder) && !storageOf(location).isRemote ? null : location;
 }
 
 /** Replaces the paths of mounted buckets by their addresses, in a text or in the texts of plain data. */
 export function withAddresses<T>(value: T): T {
-  return value === undefined ? value : JSON.parse(JSON.stringify(value).replace(/(file:)?\/s3:\//g, 's3://'));
+  return value === undefined ? value : JSON.parse(JSON.stringify(value).replace(/(?:file:)?\/(s3|gs|az):\//g, '$1://'));
 }
 
 export function errorWithAddresses(thrown: unknown): unknown {
-  if (!(thrown instanceof ThawError) || !thrown.message.includes(mountPoint)) return thrown;
+  if (!(thrown instanceof ThawError) || !mountPoint.test(thrown.message)) return thrown;
   return new ThawError(thrown.code, withAddresses(thrown.message), { cause: thrown });
 }
 

@@ -3,12 +3,12 @@
 import { constants } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { kindOf, mountedPath, readFile, withMount } from '@thaw/datasets/storage/mounts.ts';
 import { suggestSimilarFile } from '@thaw/terminal/command/similar-file.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import { isBucketAddress } from '../inputs/input-buckets.ts';
 import { copyObject } from '../inputs/input-downloads.ts';
 import { openOutput } from '../outputs/open-output.ts';
 import type { OutputFile } from '../outputs/output-file.ts';

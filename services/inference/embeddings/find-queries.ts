@@ -3,6 +3,7 @@
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
@@ -16,7 +17,6 @@ import { anySample } from '@thaw/tasks/tasks.ts';
 import { suggestSimilarFile } from '@thaw/terminal/command/similar-file.ts';
 import { loggedProgress } from '@thaw/terminal/progress-line.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import { isBucketAddress } from '../inputs/input-buckets.ts';
 import { tableExtensions } from '../inputs/list-files.ts';
 import { isExample, listInputs, scratchSample } from '../inputs/list-inputs.ts';
 import { watchVideoLengths } from '../inputs/long-videos.ts';

@@ -1,6 +1,7 @@
 // Builds the entries that identify samples in an embedding set.
 
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { isFrameFolder, resolveSample } from '@thaw/common/data/frames/frame-folder.ts';
 import { isSampleFile } from '@thaw/datasets/formats/data-path.ts';
 import { isMountedPath, mountedAddress, mountedPath } from '@thaw/datasets/storage/mounts.ts';
@@ -10,7 +11,6 @@ import type { Modality } from '@thaw/tasks/modalities/modality.ts';
 import { readText } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { shownPath } from '@thaw/terminal/command/paths.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import { isBucketAddress } from '../inputs/input-buckets.ts';
 import { listInputs } from '../inputs/list-inputs.ts';
 import { fromStdin, type NamedFile, sampleBytes } from '../inputs/named-file.ts';
 import type { Entry, EntryField } from './embedding-set.ts';

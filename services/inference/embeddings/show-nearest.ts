@@ -4,6 +4,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
@@ -19,7 +20,6 @@ import { padToWidth, plainText } from '@thaw/terminal/display-width.ts';
 import { defaultColumns, elideEnd, elideStart, widest } from '@thaw/terminal/text-columns.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import { isBucketAddress } from '../inputs/input-buckets.ts';
 import { sampleBytes } from '../inputs/named-file.ts';
 import { embeddingsBase, openEmbeddingSet } from './embedding-files.ts';
 import {
@@ -189,7 +189,7 @@ function objectReader({ s3 }: World): ObjectReader {
   const buckets = new Map<string, RemoteFiles>();
   return {
     async read(sample, options) {
-      const [, root = '', key = ''] = /^(s3:\/\/[^/]+)\/(.*)$/s.exec(mountedAddress(sample.path)) ?? [];
+      const [, root = '', key = ''] = /^(\w+:\/\/[^/]+)\/(.*)$/s.exec(mountedAddress(sample.path)) ?? [];
       const bucket = buckets.get(root) ?? filesOf(bucketRoot(root, '--page', s3), false);
       buckets.set(root, bucket);
       return bucket.read({ ...sample, path: key }, options);

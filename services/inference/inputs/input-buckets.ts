@@ -65,7 +65,3 @@ export class InputBuckets {
     return bucket;
   }
 }
-
-export function isBucketAddress(name: string): boolean {
-  return name.startsWith('s3://');
-}

@@ -1,6 +1,7 @@
 // Reads the DATA argument of `thaw evaluate`: a folder, CSV/JSONL file or example dataset that contains only the
 // model's classes.
 
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { losesClasses } from '@thaw/common/data/lost-classes.ts';
 import type { TrainedSamples } from '@thaw/common/data/trained-samples.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -26,7 +27,6 @@ import { typesIn } from '@thaw/tasks/objectives/token-classification/bio-tags.ts
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { asSource } from '@thaw/terminal/command/options.ts';
 import type { LabeledSamples } from '../process/messages.ts';
-import { isBucketAddress } from './input-buckets.ts';
 import type { ListedPiece } from './list-pieces.ts';
 import { type ListingResources, listPieces } from './list-pieces.ts';
 import { type SampleChoice, scoredSamples } from './scored-samples.ts';

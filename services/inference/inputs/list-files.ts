@@ -3,6 +3,7 @@
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { framesAmong } from '@thaw/common/data/frames/frame-names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { InputLedger } from '@thaw/datasets/formats/accounting/input-ledger.ts';
@@ -15,7 +16,6 @@ import { isTar, namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import { isMountedPath, kindOf, mountedAddress, withAddresses } from '@thaw/datasets/storage/mounts.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
-import { isBucketAddress } from './input-buckets.ts';
 import { type ListingResources, listPieces, type PieceOptions } from './list-pieces.ts';
 import type { NamedFile } from './named-file.ts';
 
@@ -61,8 +61,6 @@ export async function listFiles(
 
 /** Returns the samples that one argument names, or the reason why there are none. */
 async function samplesNamed(name: string, options: ListFilesOptions, of: SampleFiles): Promise<NamedFile[] | string> {
-  if (name.startsWith('gs://'))
-    return `cannot be read; ${(await import('@thaw/common/schema/fields.ts')).googleStorageRemedy(name)}`;
   const { buckets, cwd } = options;
   if (!buckets || !isBucketAddress(name)) return samplesAt(name, path.resolve(cwd, name), { ...options, of });
   const found = await buckets.mount(name, of, (location) => samplesAt(location, location, { ...options, of }));

@@ -6,7 +6,7 @@ import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleReadOptions } from '@thaw/datasets/formats/sample-format.ts';
 import type { ListedSample } from '@thaw/datasets/sample-list.ts';
-import { isMountedPath, mountedAddress, withAddresses } from '@thaw/datasets/storage/mounts.ts';
+import { isMountedPath, mountedAddress, mountPoint, withAddresses } from '@thaw/datasets/storage/mounts.ts';
 import type { Piece } from '../process/messages.ts';
 import type { InputBuckets } from './input-buckets.ts';
 
@@ -61,7 +61,7 @@ export async function listPieces(location: string, field: string, given: PieceOp
 /** A local table may name objects by their addresses. A table in a bucket must not name this machine's files. */
 async function listedFile(file: string, table: string, buckets: InputBuckets | undefined): Promise<string> {
   if (isMountedPath(table)) return isMountedPath(file) ? file : path.join(table, file);
-  const start = file.indexOf('/s3:/');
+  const start = file.search(mountPoint);
   if (!buckets || start < 0 || existsSync(file)) return file;
   await buckets.include(mountedAddress(file.slice(start)));
   return file.slice(start);

@@ -2,6 +2,7 @@
 // in training, each sample is a question with its context.
 
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { kindOf, readFile } from '@thaw/datasets/storage/mounts.ts';
@@ -9,7 +10,6 @@ import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { joinQuestion } from '@thaw/tasks/modalities/texts/question-text.ts';
 import { readOriginalText } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { isUnavailable } from '@thaw/trainer/data/row-source.ts';
-import { isBucketAddress } from './input-buckets.ts';
 import type { InputDownloads } from './input-downloads.ts';
 import type { ListFilesOptions } from './list-files.ts';
 import { type ListedFiles, listFiles, samplesIn, tableExtensions, type UnreadableName } from './list-files.ts';

@@ -2,6 +2,7 @@
 // needs no volume.
 
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { makeFolder } from '@thaw/common/system/write-file.ts';
@@ -9,7 +10,7 @@ import { mountedPath } from '@thaw/datasets/storage/mounts.ts';
 import { weightsFileName } from '@thaw/models/keras/write-layers-model.ts';
 import type { ResultFiles } from '@thaw/results/result-files.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import { isBucketAddress, type SampleObject } from '../inputs/input-buckets.ts';
+import type { SampleObject } from '../inputs/input-buckets.ts';
 import { copyObject } from '../inputs/input-downloads.ts';
 import { modelLayouts, openTrainedModel, type TrainedModel } from './open-trained-model.ts';
 

@@ -4,9 +4,9 @@ import { sampleBytesMax } from '@thaw/common/data/sample-file.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { listFolder } from '@thaw/fetching/list-folder.ts';
 import { listPage } from '@thaw/fetching/list-objects.ts';
-import { readRemote, streamRemote, withRemoteRetries } from '@thaw/fetching/read-remote.ts';
+import { readRemote } from '@thaw/fetching/read-remote.ts';
 import { type BucketRoot, bucketRoot } from '@thaw/fetching/remote-root.ts';
-import { deleteObject, outputMark, writeObject } from '@thaw/fetching/write-object.ts';
+import { deleteObject, isMarkedObject, writeObject } from '@thaw/fetching/write-object.ts';
 import { pMapIterable } from 'p-map';
 import type { InferenceContext } from '../inference-context.ts';
 import {
@@ -25,7 +25,7 @@ export async function bucketOutput(
   { world, onUnfinished }: InferenceContext,
   { target, option }: OutputRequest,
 ): Promise<OutputFile> {
-  const [, parent, ownName] = /^(s3:\/\/.+)\/(?!\.\.?$)([^/]+)$/s.exec(target) ?? [];
+  const [, parent, ownName] = /^(\w+:\/\/.+)\/(?!\.\.?$)([^/]+)$/s.exec(target) ?? [];
   if (parent === undefined || ownName === undefined)
     throw new ThawError(
       'StorageFailed',
@@ -59,15 +59,7 @@ export async function bucketOutput(
 /** Whether an existing object, which must not be empty, is an output that nobody has replaced since. */
 export function isUneditedObject({ world }: InferenceContext, address: string, option: string): Promise<boolean> {
   const slash = address.lastIndexOf('/');
-  const file = bucketRoot(address.slice(0, slash), option, world.s3).fileAt(address.slice(slash + 1));
-  return withRemoteRetries(file, option, async () => {
-    let isMarked = false;
-    const inspect = ({ headers }: Response): void => {
-      isMarked = headers.has(outputMark);
-    };
-    for await (const _ of streamRemote(file, option, { offset: 0, bytes: 1 }, inspect));
-    return isMarked;
-  });
+  return isMarkedObject(bucketRoot(address.slice(0, slash), option, world.s3), address.slice(slash + 1), option);
 }
 
 /** A policy may grant access only to the keys that start with the output's name. */

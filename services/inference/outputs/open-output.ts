@@ -3,11 +3,11 @@
 import { constants, existsSync } from 'node:fs';
 import { access, lstat, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder, putInPlace, writeAtomicWith, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { isDevice, requireLocalPath, requireWritableFile } from '@thaw/terminal/command/local-paths.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import { isBucketAddress } from '../inputs/input-buckets.ts';
 import {
   finishedFolderName,
   type JournalFolder,

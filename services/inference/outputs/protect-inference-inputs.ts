@@ -1,10 +1,10 @@
 // Collects the inputs of an inference command, and checks its destinations against them.
 
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { mountedAddress } from '@thaw/datasets/storage/mounts.ts';
 import { type Destination, protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import { isBucketAddress } from '../inputs/input-buckets.ts';
 import { fromStdin } from '../inputs/named-file.ts';
 import { modelLayouts } from '../model/open-trained-model.ts';
 

@@ -1,6 +1,7 @@
 // Lists the files that `thaw predict` writes, for the check against its inputs.
 
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { isUnedited } from '@thaw/datasets/own-outputs/output-marks.ts';
 import { mountedPath } from '@thaw/datasets/storage/mounts.ts';
@@ -8,7 +9,6 @@ import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { isDevice } from '@thaw/terminal/command/local-paths.ts';
 import type { Destination } from '@thaw/terminal/command/protect-inputs.ts';
 import type { InferenceContext } from '../inference-context.ts';
-import { isBucketAddress } from '../inputs/input-buckets.ts';
 import type { InputPart } from '../inputs/input-parts.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';

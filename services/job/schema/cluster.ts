@@ -61,7 +61,7 @@ export const podFields = {
   tolerations: z.array(toleration).max(64).optional().describe('Node taints that the pod tolerates.'),
   priorityClassName: name("The pod's PriorityClass, which controls preemption.").optional(),
   serviceAccountName: name(
-    'ServiceAccount for an AWS role (IRSA or EKS Pod Identity). No Kubernetes API token is mounted.',
+    'ServiceAccount with a workload identity on EKS, GKE or AKS. No Kubernetes API token is mounted.',
   ).optional(),
   envFrom: z
     .array(environmentSource)

@@ -88,7 +88,10 @@ export const trainersSchema = z
         ).optional(),
         shared: z
           .string()
-          .regex(/^(file:.+|s3:\/\/\w[\w.-]{1,62}(\/.*)?)$/, 'expected file:PATH or s3://BUCKET/FOLDER')
+          .regex(
+            /^(file:.+|(s3|gs|az):\/\/\w[\w.-]{1,62}(\/.*)?)$/,
+            'expected file:PATH or s3://BUCKET/FOLDER (also gs:// and az://)',
+          )
           .optional()
           .describe(
             'A shared folder or s3://BUCKET/FOLDER through which all trainers and later runs share cached ' +
@@ -155,6 +158,14 @@ export const outputSchema = z
       .regex(/^(file|s3|https?):.+$/, 'expected file:PATH')
       .optional()
       .describe('Output folder, relative to the current directory. Default: file:out/NAME.'),
+    modelUri: z
+      .string()
+      .regex(/^(s3|gs|az):\/\/\w[\w.-]{1,62}\/.+$/, 'expected a folder in a bucket: s3://, gs:// or az://BUCKET/FOLDER')
+      .optional()
+      .describe(
+        'An empty folder in a bucket (s3://, gs:// or az://) that gets the trained model and its card, for `thaw predict`. ' +
+          'A later run of a job with the same name replaces them.',
+      ),
     formats: z
       .array(z.enum(formatNames))
       .min(1)

@@ -80,12 +80,18 @@ export function coordinatorObjects(job: FineTuneJob, { image, podUsers }: Settin
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
       graceSeconds: 10,
       annotations: doNotDisrupt,
-      labels: workspaceLabel(claimOf(job)),
+      labels: { ...workspaceLabel(claimOf(job)), ...azureIdentityLabel(job) },
       affinity: workspaceAffinity(claimOf(job)),
     },
     job.spec.coordinator,
   );
   return [config, service, pod];
+}
+
+/** AKS gives a ServiceAccount's identity only to the pods that have this label. */
+function azureIdentityLabel({ spec }: FineTuneJob): Readonly<Record<string, string>> {
+  const isUsed = spec.coordinator?.serviceAccountName !== undefined && JSON.stringify(spec).includes('"az://');
+  return isUsed ? { 'azure.workload.identity/use': 'true' } : {};
 }
 
 /**

@@ -10,7 +10,7 @@ import { fileSize } from '@thaw/common/system/path-exists.ts';
 
 /** Throws NotSupported for a URL, which would otherwise become a local folder such as `s3:`. */
 export function requireLocalPath(name: string, option: string, expected = 'a local path'): void {
-  if (!/^(s3:|[a-z][a-z0-9+.-]+:\/\/)/i.test(name)) return;
+  if (!/^((s3|gs|az):|[a-z][a-z0-9+.-]+:\/\/)/i.test(name)) return;
   const shown = name.replace(/\/\/[^/]*@/, '//').replace(/\?.*/s, '');
   throw new ThawError('NotSupported', `${option}: found the URL ${shown}; expected ${expected}`);
 }

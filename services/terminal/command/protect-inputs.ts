@@ -3,6 +3,7 @@
 
 import { type BigIntStats, lstatSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { shownPath } from './paths.ts';
 import type { World } from './world.ts';
@@ -114,7 +115,7 @@ function entryIdentity(location: string): string | undefined {
 }
 
 function isObject(location: string): boolean {
-  return location.startsWith('s3://');
+  return isBucketAddress(location);
 }
 
 /** The command itself reports a path that it cannot access. */

@@ -2,7 +2,7 @@
 // URL. All transfers share one limit on requests and bytes in flight. A transfer keeps its share while it waits for a
 // retry, so a throttling bucket receives fewer requests.
 
-import { etagStamp, requireStamp } from '@thaw/common/data/etag-stamp.ts';
+import { etagStamp, etagsOf, requireStamp } from '@thaw/common/data/etag-stamp.ts';
 import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
@@ -99,10 +99,10 @@ export function bucketClient(deadline: RetryDeadline, timing?: RetryTiming): Buc
     const attempt = async (send: Send, progressed: () => void): Promise<void> => {
       const get: SendRequest = async (headers, signal) => {
         const response = await send(() => ({ headers, signal }));
-        const etag = response.headers.get('etag');
+        const etags = etagsOf(response.headers);
         // Without a known stamp, the parts of a resumed download must at least match each other.
-        if (received === 0) firstStamp = etagStamp(etag ?? '');
-        requireStamp(withoutSignature(new URL(response.url)), etag, stamp ?? firstStamp);
+        if (received === 0) firstStamp = etagStamp(etags[0] ?? '');
+        requireStamp(withoutSignature(new URL(response.url)), etags, stamp ?? firstStamp);
         return response;
       };
       const take = async (chunk: Uint8Array): Promise<void> => {
@@ -154,22 +154,51 @@ function sender(first: URL, locate: Locate): Send {
     if (isRetry) url = new URL(await locate(true));
     const init = request();
     // Redirects are not followed, because only URLs checked by the coordinator may be requested.
-    const response = await fetchExternal(url, { ...init, redirect: 'manual' });
+    const response = await fetchExternal(...withProviderHeaders(url, { ...init, redirect: 'manual' }));
     if (response.ok) return response;
     const { refusal, isExpired } = await readErrorResponse(response);
     if (refusal.isRetryable) throw new ServerBusy(refusal);
     const { status } = response;
     // S3 reports an expired URL as AccessDenied, so only the refusal of a new URL is final.
-    if (!isRetry && (status === 400 || status === 403)) return send(request, true);
+    if (!isRetry && [400, 401, 403].includes(status)) return send(request, true);
     if (isExpired) throw new CredentialsExpired(`${refusal.reason}: the coordinator's credentials have expired`);
     const [code, verb, action] =
       init.method === 'PUT'
         ? (['StorageFailed', 'written', 'Put'] as const)
         : (['SourceNotFound', 'read', 'Get'] as const);
-    const remedy = `check that the location exists, and that the coordinator's credentials allow s3:${action}Object`;
+    const remedy = `check that the location exists, and that the coordinator's credentials allow ${permissionsFor(url)[action]}`;
     const found = `${withoutSignature(url)} cannot be ${verb}: ${refusal.reason}`;
     throw new ThawError(code, `${found}; ${remedy}`, { data: { status } });
   };
+}
+
+const isGoogleToken = (url: URL): boolean =>
+  url.host === 'storage.googleapis.com' && url.searchParams.has('access_token');
+const isAzureSignature = ({ searchParams }: URL): boolean => searchParams.has('sv') && searchParams.has('sig');
+
+/** Google expects a token in a header, and Azure the type of a new blob. */
+function withProviderHeaders(url: URL, init: RequestInit): [URL, RequestInit] {
+  const adding = (headers: Record<string, string>): RequestInit => ({
+    ...init,
+    headers: { ...init.headers, ...headers },
+  });
+  if (isGoogleToken(url))
+    return [
+      new URL(withoutSignature(url)),
+      adding({ authorization: `Bearer ${url.searchParams.get('access_token')}` }),
+    ];
+  return [url, init.method === 'PUT' && isAzureSignature(url) ? adding({ 'x-ms-blob-type': 'BlockBlob' }) : init];
+}
+
+function permissionsFor(url: URL): Record<'Get' | 'Put', string> {
+  if (isGoogleToken(url))
+    return {
+      Get: 'storage.objects.get (roles/storage.objectViewer)',
+      Put: 'storage.objects.create (roles/storage.objectUser)',
+    };
+  if (isAzureSignature(url))
+    return { Get: 'reading (Storage Blob Data Reader)', Put: 'writing (Storage Blob Data Contributor)' };
+  return { Get: 's3:GetObject', Put: 's3:PutObject' };
 }
 
 /** The body is a stream, because the socket's demand for chunks is the only sign that an upload makes progress. */

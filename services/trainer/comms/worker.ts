@@ -2,6 +2,7 @@
 // continue while the compute thread is busy. This file only wires the components together.
 
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
+import { isBucketSource } from '@thaw/common/data/bucket-address.ts';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PackStore } from '@thaw/common/features/pack-store.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
@@ -105,7 +106,7 @@ const session = createSession(
     welcome(welcome) {
       registry.setDefaultLabels({ finetunejob: welcome.name, trainer: options.name });
       exchange = startBlobExchange(welcome.uid);
-      if (welcome.sharedFolder.startsWith('s3:')) packs = featureBucket(served, transfers);
+      if (isBucketSource(welcome.sharedFolder)) packs = featureBucket(served, transfers);
       post({ kind: 'welcome', welcome });
     },
     compilation: (choice) => post({ kind: 'compilation', choice }),

@@ -1,5 +1,6 @@
 // A preprocessing pod's connections: to the coordinator, and through presigned URLs to the bucket.
 
+import { isBucketSource } from '@thaw/common/data/bucket-address.ts';
 import { retry } from '@thaw/common/errors/retry.ts';
 import type { PackStore } from '@thaw/common/features/pack-store.ts';
 import { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
@@ -65,7 +66,7 @@ export async function connectCoordinator(options: ConnectOptions): Promise<Coord
   return {
     job,
     bucket,
-    features: job.sharedFolder.startsWith('s3:') ? featureBucket(served, transfers) : served,
+    features: isBucketSource(job.sharedFolder) ? featureBucket(served, transfers) : served,
     fetch: (digest) => fetchBlob(blobs, digest, patience()),
     report: (report) =>
       retry(() => replyOf<PreprocessingWork__Output>((done) => client.report(report, done)), retries()),
