@@ -267,6 +267,19 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { cases: 'images,texts' },
       load: async () => (await import('./inference/embeddings.ts')).benchEmbeddings,
     },
+    'video-inference': {
+      summary: 'Predicting, embedding and serving videos vs. transformers',
+      note: 'Takes five minutes per model and pass. Results accumulate.',
+      options: {
+        networks: 'vjepa2,xclip',
+        methods: 'predict,embed,serve',
+        images: '12 (videos per command)',
+        passes: '3',
+        folder: 'PATH (keeps the models and videos)',
+      },
+      load: async () => (await import('./inference/video-inference.ts')).benchVideoInference,
+      accumulates: true,
+    },
     'bucket-predict': {
       summary: 'thaw predict on a bucket: kills, memory, speed',
       note: 'The bucket and the GPU are simulated.',
