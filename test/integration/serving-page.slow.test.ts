@@ -19,7 +19,9 @@ const name = '<img src=x onerror=alert(1)>';
 
 const queue: PredictionQueue = {
   submit: async (samples) =>
-    samples.map(({ bytes }) => ({ label: name, heard: bytes.length, probabilities: { [name]: 0.9, cat: 0.1 } })),
+    samples
+      .filter((one) => 'bytes' in one)
+      .map(({ bytes }) => ({ label: name, heard: bytes.length, probabilities: { [name]: 0.9, cat: 0.1 } })),
   waiting: () => 0,
   unhealthy: () => null,
   close: async () => undefined,

@@ -17,7 +17,8 @@ const folder = await temporaryFolder({ after });
 const gate = new EventEmitter();
 
 const queue: PredictionQueue = {
-  async submit([{ bytes } = assert.fail()]) {
+  async submit([one]) {
+    const { bytes } = one && 'bytes' in one ? one : assert.fail();
     const text = Buffer.from(bytes).toString();
     if (text === 'slow') await Promise.all([once(gate, 'answer'), gate.emit('asked')]);
     return [text === 'broken' ? { error: 'cannot be decoded: vipspng: read error' } : { label: `size${bytes.length}` }];

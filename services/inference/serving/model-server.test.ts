@@ -16,7 +16,8 @@ import { type SentSample, samplesMax } from './request-samples.ts';
 const lengths: PredictionQueue = {
   async submit(samples) {
     if (samples.some(({ name }) => name === 'huge.png')) throw new ThawError('OutOfMemory', 'the process was ended');
-    return samples.map(({ bytes }): ServedPrediction => {
+    return samples.map((one): ServedPrediction => {
+      const { bytes } = 'bytes' in one ? one : assert.fail();
       return bytes[0] === 120 ? { error: 'cannot be decoded' } : { length: bytes.length };
     });
   },
@@ -104,7 +105,7 @@ test('/predict accepts texts and questions as JSON', async (t) => {
   const listening: PredictionQueue = {
     ...lengths,
     submit: (samples) => {
-      heard.push(...samples);
+      heard.push(...samples.filter((one) => 'bytes' in one));
       return lengths.submit(samples);
     },
   };

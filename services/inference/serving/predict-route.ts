@@ -2,11 +2,14 @@
 
 import type { IncomingMessage } from 'node:http';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { scoreNumber } from '@thaw/terminal/command/options.ts';
 import { optionApplies } from '../prediction/localizer.ts';
+import { spoolingStore } from './body-store.ts';
 import { tooBusy } from './http-responses.ts';
 import type { Route } from './model-server.ts';
 import type { PredictionQueue } from './prediction-queue.ts';
+import { startsRawVideo } from './request-body.ts';
 import { expectedBody, type ModelInputKind, samplesMax, samplesOf } from './request-samples.ts';
 import { createBodies } from './uploads.ts';
 
@@ -20,6 +23,7 @@ const waitingMax = 4 * samplesMax;
 
 export function predictRoute({ queue, bodyBytesMax, ...model }: PredictOptions): Route {
   const bodies = createBodies(bodyBytesMax, 'raise the limit with --body-megabytes');
+  const { opensFiles = false } = modalityOf(model.task);
   return {
     path: '/predict',
     wanted: expectedBody(model),
@@ -28,8 +32,13 @@ export function predictRoute({ queue, bodyBytesMax, ...model }: PredictOptions):
     close: queue.close,
     async serve(request) {
       if (queue.waiting() >= waitingMax) throw tooBusy();
-      return bodies.read(request, async (body) => {
-        const { samples, isList } = await samplesOf(body, request.headers['content-type'] ?? '', model);
+      const { 'content-type': contentType = '' } = request.headers;
+      const store = spoolingStore((start) => opensFiles && startsRawVideo(start, contentType));
+      return bodies.readInto(request, store, async (body) => {
+        const { samples, isList } =
+          typeof body === 'string'
+            ? { samples: [{ name: 'sample', file: body }], isList: false }
+            : await samplesOf(body, contentType, model);
         const score = scoreOf(request, model);
         const predictions = await queue.submit(
           score === null ? samples : samples.map((sample) => ({ ...sample, score })),

@@ -13,14 +13,16 @@ import { type ModelInputs, prepareInputs } from '../prediction/model-inputs.ts';
 import { predictSamples } from '../prediction/predict-samples.ts';
 import type { Inference } from '../process/inference-process.ts';
 import { isWorkerLost, type ModelQueueOptions, openModelQueue, type PendingRequest } from './model-queue.ts';
-import type { SentSample } from './request-samples.ts';
+import type { SentSample, SpooledSample } from './request-samples.ts';
+
+type QueuedSample = SentSample | SpooledSample;
 
 /** A prediction in the format of `thaw predict --json`, or an error. */
 export type ServedPrediction = Readonly<Record<string, unknown>> | { readonly error: string };
 
 export interface PredictionQueue {
   /** Returns predictions in sample order. Throws if the worker process dies, and Cancelled once the queue is closed. */
-  submit(samples: readonly SentSample[]): Promise<readonly ServedPrediction[]>;
+  submit(samples: readonly QueuedSample[]): Promise<readonly ServedPrediction[]>;
   /** Number of samples queued or in progress. */
   waiting(): number;
   /** Why the model is unavailable, or null if it is healthy. */
@@ -28,14 +30,14 @@ export interface PredictionQueue {
   close(): Promise<void>;
 }
 
-type PendingPrediction = PendingRequest<readonly SentSample[], readonly ServedPrediction[]>;
+type PendingPrediction = PendingRequest<readonly QueuedSample[], readonly ServedPrediction[]>;
 
 /** Resolves once the model is loaded. Throws if loading fails. */
 export async function openPredictionQueue(options: ModelQueueOptions): Promise<PredictionQueue> {
   const { result } = options;
   let waiting = 0;
   let samplesAtOnce = 1;
-  const queue = await openModelQueue<readonly SentSample[], readonly ServedPrediction[]>(options, {
+  const queue = await openModelQueue<readonly QueuedSample[], readonly ServedPrediction[]>(options, {
     atOnce: 2,
     async warmUp(inference) {
       samplesAtOnce = await inference.prepare();
@@ -72,7 +74,7 @@ interface BatchLimits {
 /**
  * Takes one worker's fair share of the queued requests, at least one. A larger batch would leave other workers idle.
  */
-export function nextBatch<One extends { readonly request: readonly SentSample[] }>(
+export function nextBatch<One extends { readonly request: readonly QueuedSample[] }>(
   queued: One[],
   { samplesAtOnce, processes }: BatchLimits,
 ): One[] {
@@ -102,13 +104,17 @@ async function processBatch(queued: readonly PendingPrediction[], work: Work): P
 }
 
 /** Samples in order, keyed by names that are unique within the batch. */
-type NamedSamples = ReadonlyMap<string, SentSample>;
+type NamedSamples = ReadonlyMap<string, QueuedSample>;
 
-async function predictBatch(unnamed: readonly SentSample[], work: Work): Promise<ServedPrediction[]> {
+async function predictBatch(unnamed: readonly QueuedSample[], work: Work): Promise<ServedPrediction[]> {
   const sent: NamedSamples = new Map(unnamed.map((sample, index) => [String(index), sample]));
   const { result } = work;
   if (isReadOnce(result)) {
-    const samples = Array.from(sent, ([name, { bytes }]) => ({ name, file: '', rows: [bytes] }));
+    const samples = Array.from(sent, ([name, one]) => ({
+      name,
+      file: '',
+      rows: ['file' in one ? one.file : one.bytes],
+    }));
     return predictInOrder(sent, { samples, regions: null, unreadable: [] }, work);
   }
   return withTemporaryFiles(sent, async (files, scratch) => {
@@ -158,16 +164,17 @@ async function predictInOrder(
   return Array.from(sent.keys(), (name) => predictions.get(name) ?? { error: 'has no prediction' });
 }
 
-/** Writes the samples to temporary files for the duration of `work`. */
+/** Writes the samples that are in memory to temporary files for the duration of `work`. */
 async function withTemporaryFiles<T>(
   sent: NamedSamples,
   work: (files: readonly NamedFile[], folder: string) => Promise<T>,
 ): Promise<T> {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-serve-'));
   try {
-    const written = Array.from(sent, async ([name, { bytes }]): Promise<NamedFile> => {
+    const written = Array.from(sent, async ([name, one]): Promise<NamedFile> => {
+      if ('file' in one) return { name, file: one.file };
       const file = path.join(folder, name);
-      await writeFile(file, bytes);
+      await writeFile(file, one.bytes);
       return { name, file };
     });
     return await work(await Promise.all(written), folder);

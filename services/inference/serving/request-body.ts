@@ -3,6 +3,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type DecodeFailure, decodeText, isEncoding } from '@thaw/common/text/decode-text.ts';
+import { knownFile } from '@thaw/common/text/known-files.ts';
 
 export interface SentFile {
   /** The file name given by the client. */
@@ -50,6 +51,11 @@ export async function readBody(body: Uint8Array, contentType: string, expectedBo
     const found = thrown instanceof AmbiguousBody ? thrown.message : `invalid JSON (${thrown.message})`;
     throw new ThawError('DataInvalid', `found ${found}; expected ${expectedBody}`, { cause: thrown });
   }
+}
+
+/** Whether readBody() returns a body with this start as a raw video, whatever follows. */
+export function startsRawVideo(start: Uint8Array, contentType: string): boolean {
+  return !/json|multipart|charset/i.test(contentType) && knownFile(start)?.what === 'a video' && start.includes(0);
 }
 
 /** Describes a rejected body, phrased to follow "found". */

@@ -14,6 +14,11 @@ export interface SentSample extends SentFile {
   readonly score?: number;
 }
 
+/** A sample that was received into a temporary file. */
+export interface SpooledSample extends Omit<SentSample, 'bytes'> {
+  readonly file: string;
+}
+
 export interface SentSamples {
   readonly samples: readonly SentSample[];
   /** Whether the response is an array. */

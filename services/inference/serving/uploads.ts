@@ -1,13 +1,16 @@
-// Receives request bodies within a memory budget. Only bytes that have arrived count, so a stalled client holds only what
+// Receives request bodies within a budget of bytes. Only bytes that have arrived count, so a stalled client holds only what
 // it has sent, and gives that up when another request needs the room.
 
 import type { IncomingMessage } from 'node:http';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { type BodyStore, memoryStore } from './body-store.ts';
 import { Refusal, tooBusy } from './http-responses.ts';
 
 export interface Bodies {
   /** Reads a request body and counts it against the budget until `work` finishes. Throws a Refusal or DataInvalid. */
   read<T>(request: IncomingMessage, work: (body: Uint8Array) => Promise<T>): Promise<T>;
+  /** Like read(), into a store that is discarded afterward. Also throws the store's errors. */
+  readInto<Body, T>(request: IncomingMessage, store: BodyStore<Body>, work: (body: Body) => Promise<T>): Promise<T>;
 }
 
 /** The budget, as a multiple of the maximum body size. */
@@ -27,7 +30,7 @@ export function createBodies(bytesMax: number, remedy: string): Bodies {
   const limit = `${Number((bytesMax / 2 ** 20).toPrecision(3))} MB`;
   const tooLarge = () => new Refusal(413, 'DataInvalid', `found a request of more than ${limit}; ${remedy}`);
 
-  /** Refuses the uploads that have held the most memory for the longest time. */
+  /** Refuses the uploads that have held the most bytes for the longest time. */
   const makeRoom = (): void => {
     const now = performance.now();
     const costOf = ({ began, bytes }: Upload): number => bytes * (1 + now - began);
@@ -35,10 +38,9 @@ export function createBodies(bytesMax: number, remedy: string): Bodies {
       if (heldBytes > bodiesMax * bytesMax) upload.refuse(tooBusy());
   };
 
-  /** The rest of a refused body is discarded as it arrives, so that its client gets to read the response. */
-  const receive = (request: IncomingMessage): Promise<Uint8Array> =>
+  /** Returns the body's length. The rest of a refused body is discarded as it arrives, so that its client gets to read the response. */
+  const receive = (request: IncomingMessage, store: BodyStore<unknown>): Promise<number> =>
     new Promise((resolve, reject) => {
-      const pieces: Buffer[] = [];
       const stop = (): boolean => {
         clearTimeout(silence);
         request.off('data', add);
@@ -46,11 +48,15 @@ export function createBodies(bytesMax: number, remedy: string): Bodies {
       };
       const refuse = (error: Error): void => {
         if (stop()) heldBytes -= upload.bytes;
-        pieces.length = 0;
         reject(error);
       };
       const add = (piece: Buffer): void => {
-        pieces.push(piece);
+        try {
+          store.add(piece);
+        } catch (thrown) {
+          refuse(toThawError(thrown));
+          return;
+        }
         upload.bytes += piece.length;
         heldBytes += piece.length;
         silence.refresh();
@@ -60,22 +66,24 @@ export function createBodies(bytesMax: number, remedy: string): Bodies {
       const upload: Upload = { began: performance.now(), bytes: 0, refuse };
       const silence = setTimeout(() => refuse(stalled()), 1000 * silenceSecondsMax);
       incomplete.add(upload);
-      request.on('data', add).once('end', () => stop() && resolve(Buffer.concat(pieces.splice(0))));
+      request.on('data', add).once('end', () => stop() && resolve(upload.bytes));
       request.once('error', () => refuse(new Refusal(400, 'DataInvalid', 'the upload broke off')));
       if (Number(request.headers['content-length']) > bytesMax) refuse(tooLarge());
     });
 
-  return {
-    async read(request, work) {
-      requireUncompressed(request);
-      const body = await receive(request);
-      try {
-        return await work(body);
-      } finally {
-        heldBytes -= body.length;
-      }
-    },
+  const readInto: Bodies['readInto'] = async (request, store, work) => {
+    requireUncompressed(request);
+    let bytes = 0;
+    try {
+      bytes = await receive(request, store);
+      return await work(store.take());
+    } finally {
+      heldBytes -= bytes;
+      await store.discard();
+    }
   };
+
+  return { read: (request, work) => readInto(request, memoryStore(), work), readInto };
 }
 
 function stalled(): Refusal {
