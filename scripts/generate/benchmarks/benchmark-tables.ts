@@ -5,6 +5,7 @@ import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { CpuStepResult } from '../../../bench/compile/cpu-step.ts';
 import type { GpuStepResult } from '../../../bench/compile/gpu-step.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
+import type { VideoInferenceResult } from '../../../bench/inference/video-inference.ts';
 import type { FullSizeResult } from '../../../bench/large-video/full-size/full-size.ts';
 import type { TwinsResult } from '../../../bench/large-video/full-size/twins.ts';
 import type { PhaseResult } from '../../../bench/large-video/phases.ts';
@@ -131,6 +132,23 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   monitoring: monitoringTable,
   'multi-gpu': multiGpuTable,
   'compiled-hosts': compiledHostsTable,
+  'video-inference': each<VideoInferenceResult>(
+    ['model', 'videos', 'command', 'one video', 'ratio', 'all videos', 'ratio', 'each further video', 'ratio'],
+    ({ model, video, command, videos, thaw, peer }) => {
+      const compared = (seconds: (times: typeof thaw) => number, decimals: number): string[] => [
+        `${seconds(thaw).toFixed(decimals)} / ${seconds(peer).toFixed(decimals)} s`,
+        (seconds(thaw) / seconds(peer)).toFixed(2),
+      ];
+      return [
+        model,
+        `${videos} ${video}`,
+        `\`${command}\``,
+        ...compared(({ one }) => one, 1),
+        ...compared(({ all }) => all, 1),
+        ...compared(({ one, all }) => (all - one) / (videos - 1), 2),
+      ];
+    },
+  ),
   'local-steps': localStepsTable,
   published: (results: readonly PublishedResult[]) =>
     tableOf(
