@@ -1,5 +1,5 @@
-// Holds a request body while it arrives. A large video goes straight to a temporary file: the decoder needs a file and
-// reads little of it, so that collecting a long video in memory would take longer than decoding its frames.
+// Holds a request body while it arrives. A large video goes straight to a temporary file: the decoder needs a file
+// anyway, and collecting the video in memory first would take twice its size.
 
 import { appendFileSync, closeSync, mkdtempSync, openSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
