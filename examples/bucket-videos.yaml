@@ -10,6 +10,8 @@ spec:
     source: hf:facebook/vjepa2-vitl-fpc64-256
   data:
     source: s3://videos/clips                 # your bucket and folder
+  output:
+    modelUri: s3://videos/models/videos       # an empty folder for the trained model
   trainers:
     replicas: 2
     gpus: 1

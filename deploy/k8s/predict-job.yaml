@@ -15,9 +15,10 @@ spec:
     rules:                                    # a preemption does not count as a failure
       - {action: Ignore, onPodConditions: [{type: DisruptionTarget}]}
   template:
+    # metadata: {labels: {azure.workload.identity/use: 'true'}}     # on AKS
     spec:
       restartPolicy: Never
-      # serviceAccountName: videos            # for IRSA or EKS Pod Identity, instead of the Secret
+      # serviceAccountName: videos            # for a workload identity, instead of the Secret
       containers:
         - name: predict
           image: registry.example.com/team/thaw-trainer:dev     # your registry

@@ -13,6 +13,8 @@ import { uploadResumable } from './google-upload.ts';
 import { type Access, renewed, sdkRequests } from './sdk-requests.ts';
 
 const origin = 'https://storage.googleapis.com';
+/** No request needs a project, which the SDK would otherwise look for by running `gcloud`. */
+const projectId = '_';
 const listedFields = 'items(name,size,md5Hash,generation),prefixes,nextPageToken';
 
 export function googleBucket(name: string, prefix: string, { outages }: S3Environment): Bucket {
@@ -94,14 +96,13 @@ async function openClients(name: string) {
     import('@google-cloud/storage'),
     import('google-auth-library'),
   ]);
-  const finding = new GoogleAuth({ scopes: 'https://www.googleapis.com/auth/cloud-platform' }).getClient();
+  const finding = new GoogleAuth({ projectId, scopes: 'https://www.googleapis.com/auth/cloud-platform' }).getClient();
   const identity: AuthClient | null = await finding.catch((thrown: Error) =>
     /Could not load the default credentials/.test(thrown.message) ? null : Promise.reject(thrown),
   );
   const storage = new Storage({
     authClient: identity ?? new PassThroughClient(),
-    // No request needs a project, which the SDK would otherwise look for by running `gcloud`.
-    projectId: '_',
+    projectId,
     retryOptions: { autoRetry: false },
     timeout: 1000 * requestSeconds(),
   });

@@ -44,7 +44,8 @@ export function sdkRequests(provider: Provider, outages: OutagePolicy | undefine
       provider.statusOf(thrown),
       redacted(String((thrown as Error).message).split('\n')[0] ?? ''),
     ];
-    if (status === undefined) throw new Error(message);
+    // An SDK's error has the request with its credentials, which must not reach a log. That of `fetch` has not.
+    if (status === undefined) throw thrown instanceof TypeError ? thrown : new Error(message);
     const reason = `the server returned ${status}: "${message}"`;
     if (isBusy(status)) throw new ServerBusy({ reason, isRetryable: true });
     return { reason: advised(reason, status, access), isRetryable: false, status };

@@ -105,6 +105,7 @@ function forward(
     path: url + added.map((one) => (url.includes('?') ? '&' : '?') + one),
   };
   const forwarded = (scheme === 'az' ? https : http).request(target, (answered) => {
+    if (answered.headers.location) answered.headers.location = answered.headers.location.replace(/^http:/, 'https:');
     answered.pipe(response.writeHead(answered.statusCode as number, answered.headers));
   });
   request.pipe(forwarded.on('error', () => response.destroy()));

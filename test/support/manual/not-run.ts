@@ -3,9 +3,6 @@
 export const notRun: Readonly<Record<string, readonly string[]>> = {
   'runs the tests, as .ci/run does': ['npm test'],
   'needs a GPU': ['thaw doctor --gpu', 'thaw run job.yaml --gpus 1 --trainers 4'],
-  'needs the AWS CLI; the video scene uploads the same files with curl': [
-    'aws s3 sync out/videos/model s3://videos/models/videos',
-  ],
   'needs a cluster with a GPU node': [
     'kubectl run gpu-test --rm --attach --restart=Never --pod-running-timeout=15m ' +
       '--image=registry.example.com/team/thaw-trainer:dev --override-type=strategic ' +

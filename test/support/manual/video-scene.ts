@@ -44,7 +44,6 @@ async function predictJobOnCpus(): Promise<string> {
 const s3Curl =
   'curl -sf --aws-sigv4 aws:amz:us-east-1:s3 -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H x-amz-content-sha256:UNSIGNED-PAYLOAD';
 const listLabels = `${s3Curl} "$AWS_ENDPOINT_URL/videos?list-type=2&prefix=labels"`;
-const uploadModel = `(cd out/videos/model && for file in $(find * -type f); do ${s3Curl} -T "$file" "$AWS_ENDPOINT_URL/videos/models/videos/$file" || exit; done)`;
 const secondPod = '-l job-name=predict,batch.kubernetes.io/job-completion-index=1';
 const comparedParts = [
   'thaw predict out/videos s3://videos/new --csv local.csv',
@@ -83,7 +82,7 @@ export const videoScene: Scene = {
     { command: "kubectl wait --for=jsonpath='{.status.completionTime}' ftj/videos --timeout=720h" },
     { command: 'thaw results videos', leaves: ['out/videos/report.html'] },
     { command: 'thaw predict out/videos s3://videos/new', says: /blue\.mp4\s+blue.*red\.mp4\s+red/s },
-    { command: `kubectl apply -f ${predictJob}`, first: uploadModel, says: /created/ },
+    { command: `kubectl apply -f ${predictJob}`, says: /created/ },
     {
       command: 'kubectl logs -l job-name=predict --prefix',
       first: `until ${listLabels} | grep -q 00001-of-00003.csv.partial/results; do sleep 0.5; done`,
