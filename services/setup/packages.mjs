@@ -131,7 +131,12 @@ const relocatedFiles = {
     build.onLoad({ filter: /\.c?js$/ }, async ({ path: file }) => {
       const text = await readFile(file, 'utf8');
       const folder = path.relative(path.join(repositoryRoot, 'node_modules'), path.dirname(file));
-      return { contents: text.replaceAll('__dirname', `ownFolder(${JSON.stringify(folder)})`), loader: 'js' };
+      const own = `ownFolder(${JSON.stringify(folder)})`;
+      // An ES module derives the name from its URL, which a bundle lacks.
+      const contents = /\b(let|const) __dirname\b/.test(text)
+        ? text.replaceAll('import.meta.url', `new URL(\`file://\${${own}}/\`)`)
+        : text.replaceAll('__dirname', own);
+      return { contents, loader: 'js' };
     });
   },
 };

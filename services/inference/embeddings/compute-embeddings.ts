@@ -2,7 +2,6 @@
 // are delivered in order, so memory use does not grow with the number of samples.
 
 import { uniqueOrigin } from '@thaw/common/features/pack.ts';
-import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
@@ -12,7 +11,7 @@ import type { World } from '@thaw/terminal/command/world.ts';
 import { type NamedFile, sampleInputOf } from '../inputs/named-file.ts';
 import { inferenceCompileMode } from '../model/compile-choice.ts';
 import { type DeviceChoice, prepareDevice } from '../model/device-choice.ts';
-import { modelProcesses } from '../model/model-processes.ts';
+import { blockProcesses } from '../model/model-processes.ts';
 import type { Lending } from '../process/borrowed-files.ts';
 import { type Embed, withEmbedder } from '../process/inference-process.ts';
 import type { Embedded } from '../process/messages.ts';
@@ -40,8 +39,6 @@ const gpuChunkMax = 1024;
 const processBlocksMin = 4;
 /** Chunks in flight per process: one is read while another is computed. */
 const chunksInFlight = 2;
-/** Number of activations of the largest layer that are live at once, as in a residual addition. */
-const liveActivations = 3;
 
 /** Calls `onChunk` with each chunk in order. Rethrows errors from the processes and from `onChunk`. */
 export async function computeEmbeddings(
@@ -51,7 +48,7 @@ export async function computeEmbeddings(
   onChunk: ChunkHandler,
 ): Promise<void> {
   const { engine, gpus, env } = await prepareDevice(choice, world);
-  const processesMax = given ?? (gpus > 0 ? 1 : processLimit(network));
+  const processesMax = given ?? (gpus > 0 ? 1 : blockProcesses(network));
   ending.throwIfAborted();
   const { task, graph, weights, preprocessing, loss, embedding } = network;
   const cacheDirectory = isUnbatched ? null : world.cacheDirectory;
@@ -105,11 +102,4 @@ export function inOrder(
 function gpuChunkSize({ graph }: Embedder): number {
   const rowBytes = floatsOf(graph.layers.find(({ path }) => path === graph.input) as Layer);
   return Math.min(gpuChunkMax, prefetchCapacity(chunksInFlight * rowBytes));
-}
-
-/** Returns how many processes fit in the machine's CPU cores and memory. A block of clips may take gigabytes. */
-function processLimit({ graph }: Embedder): number {
-  const largest = graph.layers.reduce((most, layer) => Math.max(most, floatsOf(layer)), 0);
-  const blockBytes = liveActivations * blockSizeOf(graph) * largest * Float32Array.BYTES_PER_ELEMENT;
-  return Math.min(modelProcesses({ graph }), Math.floor(availableMemory() / blockBytes));
 }

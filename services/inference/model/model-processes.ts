@@ -4,7 +4,9 @@
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
+import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { forwardMacs } from '@thaw/models/mac-count.ts';
 
 const processesMax = 8;
@@ -22,6 +24,16 @@ export function modelProcesses({ graph }: { readonly graph: Graph }): number {
   return Math.max(1, Math.min(usableCpuCores(), Math.floor(availableMemory() / bytes), processesMax));
 }
 
+/** Number of activations of the largest layer that are live at once, as in a residual addition. */
+const liveActivations = 3;
+
+/** Returns how many processes fit in the machine's CPU cores and memory. A block of clips may take gigabytes. */
+export function blockProcesses({ graph }: { readonly graph: Graph }): number {
+  const largest = graph.layers.reduce((most, layer) => Math.max(most, floatsOf(layer)), 0);
+  const blockBytes = liveActivations * blockSizeOf(graph) * largest * Float32Array.BYTES_PER_ELEMENT;
+  return Math.min(modelProcesses({ graph }), Math.floor(availableMemory() / blockBytes));
+}
+
 /**
  * Minimum multiplications per sample for multithreading to pay off. ResNet-18 has 1.8 billion, MobileNetV2 0.3 billion.
  */
@@ -32,7 +44,9 @@ const parallelMultiplicationsMin = 1e9;
  * on all CPU cores.
  */
 export function threadsOf(index: number, engine: EngineKind, { graph }: { readonly graph: Graph }): number {
-  if (index > 0 || engine !== 'tensorflow') return 1;
-  const multiplications = graph.layers.reduce((sum, layer) => sum + forwardMacs(graph, layer), 0);
-  return multiplications >= parallelMultiplicationsMin ? usableCpuCores() : 1;
+  return index === 0 && engine === 'tensorflow' && isLargeModel({ graph }) ? usableCpuCores() : 1;
+}
+
+export function isLargeModel({ graph }: { readonly graph: Graph }): boolean {
+  return graph.layers.reduce((sum, layer) => sum + forwardMacs(graph, layer), 0) >= parallelMultiplicationsMin;
 }

@@ -13,10 +13,11 @@ import { inferenceCompileMode } from '../model/compile-choice.ts';
 import { type DeviceChoice, prepareDevice } from '../model/device-choice.ts';
 import { threadsOf } from '../model/model-processes.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
-import { type Inference, withInference } from '../process/inference-process.ts';
+import type { Inference } from '../process/inference-process.ts';
 import type { Localizer } from './localizer.ts';
-import { prepareInputs } from './model-inputs.ts';
+import { type Predicting, prepareInputs } from './model-inputs.ts';
 import { inputsPerRequest, predictSamples, type SamplePrediction, undecodedWarnings } from './predict-samples.ts';
+import { predictionProcesses, withPredictionPool } from './prediction-pool.ts';
 
 export interface InferenceSession {
   readonly result: TrainedModel;
@@ -72,7 +73,7 @@ export async function runInferenceSession(
   const onWindows = (done: number, all: number): void => {
     if (total === 1) progress.show('predicted', done, all);
   };
-  const work = async (opened: Inference): Promise<void> => {
+  const work = async (opened: Predicting): Promise<void> => {
     const predict: Inference['predict'] = (rows, _isUnbatched, onNotice) => opened.predict(rows, isUnbatched, onNotice);
     const predicting = { result, inference: { ...opened, predict }, regions, access: downloads };
     let done = 0;
@@ -92,5 +93,6 @@ export async function runInferenceSession(
   };
   ending.throwIfAborted();
   const lending = { ...model, compileMode, isBrief: isUnbatched, isExact: !isUnbatched, lend: downloads.lend };
-  await withInference(lending, env, work, ending).finally(progress.clear);
+  const processes = gpus > 0 || isUnbatched ? 1 : predictionProcesses(result, samples.length);
+  await withPredictionPool({ model: lending, processes, env, ending }, work).finally(progress.clear);
 }

@@ -116,7 +116,11 @@ export async function* computeOutputs(
   }
 }
 
-export type Predicting = Pick<Inference, 'predict'> & Partial<Pick<Inference, 'engineClass'>>;
+export type Predicting = Pick<Inference, 'predict'> &
+  Partial<Pick<Inference, 'engineClass'>> & {
+    /** Set if this many requests can be computed at once. */
+    readonly requestsMax?: number;
+  };
 
 /** While a GPU computes one request, the samples of the others are decoded. A CPU would gain nothing. */
 const gpuRequestsMax = 4;
@@ -129,7 +133,8 @@ async function* predictRows(
   inputsPerRequest: number,
 ): AsyncGenerator<Prediction | undefined, undefined> {
   // A long video has a request of its own, which reports its progress.
-  const requestsMax = inference.engineClass?.device === 'GPU' && inputsPerRequest > 1 ? gpuRequestsMax : 1;
+  const { requestsMax = inference.engineClass?.device === 'GPU' && inputsPerRequest > 1 ? gpuRequestsMax : 1 } =
+    inference;
   const requests: ReturnType<Inference['predict']>[] = [];
   for (let [done, sent] = [0, 0]; done < rows.length; done += inputsPerRequest) {
     if (done > 0) onProgress(done, rows.length);
