@@ -109,6 +109,7 @@ export interface FineTuneJobStatus extends LifecycleStatus {
     readonly readyOfWanted: string;
     readonly selector: string;
   };
+  readonly gpuModel?: GpuModelStatus;
   readonly progress?: JobProgressStatus;
   /** Intermediate results of a paused sweep trial. */
   readonly paused?: PausedStatus;
@@ -121,6 +122,14 @@ export interface FineTuneJobStatus extends LifecycleStatus {
   /** For a Complete run of a recurring job, whether its model is served. */
   readonly serving?: ServingStatus;
   readonly repeat?: RepeatStatus;
+}
+
+/** The GPU model of the job's first trainer, which all later ones need. */
+export interface GpuModelStatus {
+  /** The label of its node that identifies the model; empty if the operator found none. */
+  readonly nodeLabels: Readonly<Record<string, string>>;
+  /** The labels of its ResourceFlavors that later Kueue admissions require. */
+  readonly flavorLabels: Readonly<Record<string, string>>;
 }
 
 export interface ServingStatus {

@@ -59,6 +59,10 @@ export const annotations = {
   /** Set on the trainers' Deployment and new pods: faulty nodes that are excluded, and those that are allowed again. */
   avoidedNodes: 'thaw.dev/avoided-nodes',
   retriedNodes: 'thaw.dev/retried-nodes',
+  /** Set with `avoidedNodes`: why the coordinator refused a trainer on one of them. */
+  engineRefusal: 'thaw.dev/engine-refusal',
+  /** Set on the trainers' Deployment and new pods: the node label of the job's GPU model, which they require. */
+  gpuModel: 'thaw.dev/gpu-model',
   /** Set on a recurring job: each new value starts a run, unless one is in progress. */
   runNow: 'thaw.dev/run-now',
   /** Set on a run: the generation of the recurring job whose spec it reflects. */

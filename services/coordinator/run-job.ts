@@ -17,11 +17,12 @@ import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { readabilityCheck } from '@thaw/datasets/remote/object-faults.ts';
 import { sharedFeatureFolder } from '@thaw/plan/feature-space.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { canPreprocess, preprocessingPlan } from '@thaw/plan/preprocessing-pods.ts';
+import { areManyMissing, canPreprocess, preprocessingPlan } from '@thaw/plan/preprocessing-pods.ts';
 import { runEstimates } from '@thaw/plan/run-estimates.ts';
 import { featureLevelBytes, trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { pageToken } from '@thaw/results/page-url.ts';
+import { isTerminalPhase } from '@thaw/results/phase.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { fullBytes } from '../setup/storage-problem.mjs';
@@ -60,6 +61,8 @@ import { type PreprocessorPool, preprocessorPool } from './runtime/preprocessor-
 import { storeArtifacts } from './store-artifacts.ts';
 import { startTracking } from './tracking/start-tracking.ts';
 import { brokerWait, type WaitReporter } from './waiting.ts';
+import { jobCopies, storedCopies } from './workspace/stored-copies.ts';
+import { workspaceStore } from './workspace/workspace-store.ts';
 
 export interface RunOptions extends StartOptions {
   /** The claimed output folder. */
@@ -200,7 +203,8 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
       lines: stream.lines,
       unavailable: prepared.unavailable ?? [],
     });
-    return await coordinate({ prepared, options, blobs, broker, store, stream, ...begun });
+    const preprocessors = await preprocessorsOf(prepared, options, begun);
+    return await coordinate({ prepared, options, blobs, broker, store, stream, preprocessors, ...begun });
   } finally {
     await Promise.race([broker.close(), delay(closingMilliseconds, undefined, { ref: false })]);
   }
@@ -221,6 +225,7 @@ interface Parts extends StartState {
   readonly broker: NatsConnection;
   readonly store: Awaited<ReturnType<typeof openJobKey>>;
   readonly stream: OpenEventStream;
+  readonly preprocessors: PreprocessorPool | undefined;
 }
 
 async function coordinate({
@@ -230,6 +235,7 @@ async function coordinate({
   broker,
   store,
   stream,
+  preprocessors,
   taken,
   firstEvent,
   before,
@@ -249,7 +255,6 @@ async function coordinate({
   // Must run before any child process starts, which would otherwise outlive a run that was just cancelled.
   options.started({ cancel, stop: stopOrCancel });
   const needs = trainerNeeds(prepared);
-  const preprocessors = preprocessorsOf(prepared, options, { taken, firstEvent });
   const ports: CoordinatorPorts = {
     clock: systemClock,
     startedAt: systemClock.monotonic() - 1000 * process.uptime(),
@@ -292,16 +297,24 @@ async function coordinate({
   return serve(coordinator, { options, prepared, sessions, blobs, jobs, preprocessors });
 }
 
-/** A job that has trainers, or a checkpoint, has had its preprocessing. */
-function preprocessorsOf(
+/** A job on a cluster has preprocessing pods whenever it starts or resumes without many of its copies. */
+async function preprocessorsOf(
   prepared: PreparedJob,
-  { replaced, isBucketReadOnly, log }: RunOptions,
+  options: RunOptions,
   { taken, firstEvent }: Pick<StartState, 'taken' | 'firstEvent'>,
-): PreprocessorPool | undefined {
-  const hasBegun =
-    taken.members.length > 0 || taken.cursor.step > 0 || (firstEvent.kind === 'restored' && firstEvent.checkpoint);
-  const plan = replaced && !isBucketReadOnly && !hasBegun && preprocessingPlan(prepared);
-  return plan ? preprocessorPool(plan, { clock: systemClock, log }) : undefined;
+): Promise<PreprocessorPool | undefined> {
+  const { replaced, isBucketReadOnly, log } = options;
+  // Trainers are waiting for this coordinator, and their copies are made.
+  const isFailover = firstEvent.kind === 'tookOver' && taken.isPassOver && taken.suspended === null;
+  if (!replaced || isBucketReadOnly || isFailover || isTerminalPhase(taken.phase)) return undefined;
+  const plan = preprocessingPlan(prepared);
+  const copies = plan && (await jobCopies(prepared));
+  if (!plan || !copies) return undefined;
+  const { missing } = await storedCopies(featureStore(prepared, options), copies).catch((err: unknown) => {
+    log.warn({ err }, 'could not count the stored copies');
+    return { missing: plan.samples };
+  });
+  return areManyMissing(prepared, plan, missing) ? preprocessorPool(plan, { clock: systemClock, log }) : undefined;
 }
 
 interface Services {
@@ -392,7 +405,8 @@ function featureStore(
   const { root, budget } = sharedFeatureFolder(prepared, { cacheDirectory, isWorkspace: replaced !== undefined });
   // Preprocessing pods may still be writing when the first trainer reserves room for only a few rows.
   const jobBytes = replaced && canPreprocess(prepared) ? sumOf(featureLevelBytes(prepared)) : 0;
-  const store = packFolder(root, (space) => budget({ ...space, neededBytes: Math.max(space.neededBytes, jobBytes) }));
+  const isInWorkspaceCache = replaced && prepared.sharedFolder === undefined;
+  const store = isInWorkspaceCache ? workspaceStore({ cacheDirectory, out, jobBytes }) : packFolder(root, budget);
   return replaced ? recordingPacks(store, out) : store;
 }
 

@@ -29,6 +29,7 @@ import { prepareRun, type RunPreparation, replaceEarlier } from './resume/prepar
 import { finishPlan } from './resume/run-history.ts';
 import { type NatsUrls, type RunOptions, runJob, type ShutdownHandle } from './run-job.ts';
 import { bucketWaitStatus } from './runtime/bucket-wait.ts';
+import { claimRoom, roomRequest } from './workspace/claim-room.ts';
 
 export interface ServeOptions
   extends Omit<PrepareOptions, keyof JobText>,
@@ -89,11 +90,15 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   endPreparation();
   const cache = { ...options, isWorkspace: options.dismissed !== undefined };
   if (!takeOver && !history) requireRoomForCopies(prepared, cache);
+  const roomOptions = { ...options, isFailover: given.isFailover };
+  const request = cache.isWorkspace ? await roomRequest(prepared, roomOptions) : null;
+  const room = request && (await claimRoom(request, roomOptions));
   if (startsOver) prepared = await replaceEarlier(prepared, out, startsOver);
   const warning = readOnly ?? cacheWarning(prepared, cache);
   const plan = planWithOptions(prepared, text, { ...options, history, cacheWarning: warning });
   const isContinued = plan.earlierJob?.isResumed === true;
   const { uid, ...claimed } = await claim(options, prepared);
+  room?.clear();
   // A restarted coordinator reads the saved job file, which must therefore follow corrections and moved datasets.
   if (isNew || !takeOver) await writeSavedJob(out, text, prepared, changes, options.stagesSince);
   await saveDataset(out, prepared, isNew);
@@ -102,6 +107,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   let isOurs = !takeOver && !isContinued;
   const mark = async (pid: number | null, state: string): Promise<void> => {
     await writeJobMarker(out, { uid, ...claimed, pid, state });
+    if (pid === null) room?.release();
     if (pid === null) await concludeRun(out, { job: prepared.job, hasSucceeded: state === 'Succeeded', log });
     // The run stays resumable until its folder is marked as succeeded.
     if (state !== 'Succeeded') return;

@@ -52,10 +52,19 @@ export function requireRoomForCopies(prepared: PreparedJob, cache: CoordinatorCa
   if (lack) throw new ThawError('JobInvalid', `spec.workspace: ${lack.finding}; ${lack.remedy}`);
 }
 
+/** Whether the job's features are too large to stay in a trainer's memory. */
+export function needsSharedStore(prepared: PreparedJob): boolean {
+  return sumOf(featureLevelBytes(prepared)) > (prepared.job.trainers.cache?.memoryBytes ?? featureBytesMax);
+}
+
+/** The ways to make room for this many bytes of features on a cluster. */
+export function workspaceRemedies(neededBytes: number): string {
+  return `${workspaceRemedy(neededBytes)}, or ${bucketRemedy}`;
+}
+
 function lackOfRoom(prepared: PreparedJob, cache: CoordinatorCache) {
   const neededBytes = sumOf(featureLevelBytes(prepared));
-  if (prepared.sharedBucket || neededBytes <= (prepared.job.trainers.cache?.memoryBytes ?? featureBytesMax))
-    return undefined;
+  if (prepared.sharedBucket || !needsSharedStore(prepared)) return undefined;
   const { root, budget } = sharedFeatureFolder(prepared, cache);
   const usedBytes = sumOf(storedLevels(root).map(({ bytes }) => bytes));
   const roomBytes = budget({ usedBytes, neededBytes, freeBytes: freeBytesAt(root) });
@@ -74,7 +83,7 @@ export function plannedCacheWarnings(prepared: PreparedJob, cacheDirectory: stri
     neededBytes > workspaceStoreBytes &&
     `on Kubernetes, the job's ${contentsOf(prepared)} (${bytesText(neededBytes)}) do not fit on the default workspace volume` +
       `${canPreprocess(prepared) ? ', so the job is refused' : ''}; ` +
-      `${workspaceRemedy(neededBytes)}, or ${bucketRemedy}`;
+      workspaceRemedies(neededBytes);
   return [cacheWarning(prepared, { cacheDirectory, isWorkspace: false }), onCluster].filter(
     (text) => typeof text === 'string',
   );

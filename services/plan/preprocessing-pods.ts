@@ -57,6 +57,15 @@ export function preprocessingPlan(prepared: PreparedJob): PreprocessingPlan | nu
   };
 }
 
+/** Trainers start when nine tenths of the copies exist, so pods are started only for more than the rest. */
+const missingShareMin = 0.1;
+
+/** Whether this many missing copies are worth starting the pods. A few are missing for good, such as those of bad samples. */
+export function areManyMissing(prepared: PreparedJob, plan: PreprocessingPlan, missing: number): boolean {
+  const gpuSeconds = (missing * (typicalCopySeconds(prepared)?.making ?? 0)) / plan.trainerCores;
+  return missing > missingShareMin * plan.samples || gpuSeconds >= workSecondsMin.gpu;
+}
+
 /** The cores on which one pod decodes. */
 export function podCoresOf({ preprocessing }: PreparedJob): number {
   const { limits, requests } = preprocessing?.resources ?? {};

@@ -39,6 +39,10 @@ rules:
   - apiGroups: [apps]
     resources: [replicasets]
     verbs: [patch]
+  # To read the GPU model from the labels of a job's first trainer's node.
+  - apiGroups: ['']
+    resources: [nodes]
+    verbs: [get]
   - apiGroups: ['']
     resources: [secrets]
     verbs: [create, delete]

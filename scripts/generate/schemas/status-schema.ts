@@ -4,6 +4,7 @@
 import type {
   Condition,
   FineTuneJobStatus,
+  GpuModelStatus,
   JobProgressStatus,
   PausedStatus,
   RepeatStatus,
@@ -33,6 +34,11 @@ const trainers: FieldsOf<FineTuneJobStatus['trainers']> = {
   ready: count('Number of active trainers.'),
   readyOfWanted: text('Active and desired trainers, such as 2/4.'),
   selector: text('Label selector for the trainer pods, for kubectl and autoscalers.'),
+};
+
+const gpuModel: FieldsOf<GpuModelStatus> = {
+  nodeLabels: texts("The label of the first trainer's node that later trainer pods require."),
+  flavorLabels: texts("The labels of the first trainer's ResourceFlavors that later Kueue admissions require."),
 };
 
 const progress: FieldsOf<JobProgressStatus> = {
@@ -88,6 +94,7 @@ const status: FieldsOf<FineTuneJobStatus> = {
   activeSeconds: count('Seconds that the job ran before it was last suspended.'),
   activeSince: time('Time when the job last started or resumed'),
   trainers: object('Trainer pods and their readiness.', trainers),
+  gpuModel: object('The GPU model that all trainers of the job need.', gpuModel),
   progress: object('Training progress.', progress),
   paused: object('Intermediate results of a paused sweep trial.', paused),
   result: object("The trained model of a Complete job, or of a recurring job's served run.", resultFields),

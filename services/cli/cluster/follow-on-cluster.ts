@@ -165,7 +165,7 @@ export function trainerProblemText(job: FineTuneJob): string {
   const [resizing, preprocessing] = [conditionOf(job, 'Resizing'), conditionOf(job, 'Preprocessing')];
   if (resizing?.status === 'True' && !benignReasons.includes(resizing.reason)) return formatCondition(resizing);
   const blocked = conditionOf(job, 'TrainersBlocked');
-  if (blocked) return formatCondition(blocked);
+  if (blocked?.status === 'True') return formatCondition(blocked);
   return preprocessing && !benignPreprocessing.includes(preprocessing.reason) ? formatCondition(preprocessing) : '';
 }
 

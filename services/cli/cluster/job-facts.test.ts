@@ -87,6 +87,7 @@ test('the CLI warns of preprocessing pods that do not work, and of trainers that
   assert.equal(troubleOf('Preprocessing', 'True', 'Unschedulable'), 'Unschedulable: x');
   assert.equal(troubleOf('Preprocessing', 'False', 'LeftToTrainers'), 'LeftToTrainers: x');
   assert.equal(troubleOf('TrainersBlocked', 'True', 'QuotaExceeded'), 'QuotaExceeded: x');
+  assert.equal(troubleOf('TrainersBlocked', 'False', 'Accepted'), '');
   assert.equal(
     troubleOf('Preprocessing', 'True', 'MakingCopies') + troubleOf('Preprocessing', 'False', 'CopiesDone'),
     '',

@@ -25,8 +25,9 @@ type JobFacts = StatusFacts & {
 export function jobFacts(job: FineTuneJob): JobFacts {
   const { spec, status } = job;
   const isOver = terminalCondition(job) !== null;
-  const warning =
-    conditionOf(job, 'TrainersBlocked') ?? conditionOf(job, 'CacheTooSmall') ?? conditionOf(job, 'SlowExchange');
+  const warning = (['TrainersBlocked', 'CacheTooSmall', 'SlowExchange'] as const)
+    .map((type) => conditionOf(job, type))
+    .find((condition) => condition?.status === 'True');
   const resumed = conditionOf(job, 'Resumed');
   const idle = conditionOf(job, 'TrainersIdle');
   return {
@@ -35,7 +36,7 @@ export function jobFacts(job: FineTuneJob): JobFacts {
     trainersReady: status?.trainers.ready ?? 0,
     trainersWanted: isOver || spec.suspend || status?.repeat?.isUnderWay === false ? 0 : spec.trainers.replicas,
     ...(!isOver && status?.progress && { progress: progressOf(status.progress) }),
-    ...(warning?.status === 'True' && { warning: warning.message }),
+    ...(warning && { warning: warning.message }),
     ...(idle?.status === 'True' && { idleMessage: idle.message }),
     ...(resumed && { resumeMessage: resumed.message }),
     ...resultOf(job),

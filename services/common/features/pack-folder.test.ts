@@ -13,12 +13,7 @@ const [a, b, c] = [aLevel('a'), aLevel('b'), aLevel('c')];
 async function aFolder(context: TestContext, budgetBytes: number) {
   const root = path.join(await temporaryFolder(context), 'features');
   let now = Date.now();
-  const open = (bytes = budgetBytes) =>
-    packFolder(
-      root,
-      () => bytes,
-      () => new Date(++now),
-    );
+  const open = (bytes = budgetBytes) => packFolder(root, () => bytes, { now: () => new Date(++now) });
   return { root, open, folder: open() };
 }
 
@@ -103,4 +98,13 @@ test('an automatically sized feature cache evicts long-unused features and keeps
     storedLevels(root).map(({ key }) => key),
     [a.key],
   );
+});
+
+test('reserving feature cache space never evicts spared packs', async (context) => {
+  const { root, folder } = await aFolder(context, 1e6);
+  for (const n of [1, 2]) await folder.write(a, aPack(a, n));
+  const { name } = aPack(a, 2);
+  const sparing = packFolder(root, () => 5000, { sparedPacks: () => new Set([`${a.key}/${name}`]) });
+  assert.ok((await sparing.reserve([c.key], 5000)) < 4000);
+  assert.deepEqual(await folder.list(a), [name]);
 });

@@ -29,7 +29,14 @@ const partEnding = '.part';
 /** A temporary file of this age was left by a killed process. */
 const partMillisecondsMax = 3_600_000;
 
-export function packFolder(root: string, budget: FolderBudget, now = (): Date => new Date()): PackFolder {
+interface FolderOptions {
+  readonly now?: () => Date;
+  /** The packs that must not be evicted, as `LEVEL/PACK`. */
+  readonly sparedPacks?: () => ReadonlySet<string>;
+}
+
+export function packFolder(root: string, budget: FolderBudget, options: FolderOptions = {}): PackFolder {
+  const { now = () => new Date(), sparedPacks = () => new Set<string>() } = options;
   /** A process that has not reserved anything, such as a restarted coordinator, accepts what its trainers reserved. */
   let neededBytes = Number.POSITIVE_INFINITY;
   let unmeasuredBytes = 0;
@@ -68,16 +75,17 @@ export function packFolder(root: string, budget: FolderBudget, now = (): Date =>
     writePieces,
     async reserve(inUse, bytes) {
       for (const key of inUse) unlessReadOnly(() => removeLeftovers(path.join(root, key), now()));
-      const levels = storedLevels(root);
+      const [levels, spared] = [storedLevels(root), sparedPacks()];
+      const keptLevels = new Set([...inUse, ...[...spared].map((pack) => path.dirname(pack))]);
       const isNeeded = ({ key, usedAt }: StoredLevel) =>
-        inUse.includes(key) || now().getTime() - usedAt < recentMillisecondsMax;
+        keptLevels.has(key) || now().getTime() - usedAt < recentMillisecondsMax;
       neededBytes = bytes + sumOf(levels.filter(isNeeded).map((level) => level.bytes));
       unmeasuredBytes = 0;
       let { budgetBytes, roomBytes } = measure(levels);
       // A budget of zero makes the folder read-only.
       if (budgetBytes === 0) return 0;
       for (const level of levels.filter(({ key }) => !inUse.includes(key))) {
-        if (roomBytes < bytes) roomBytes += unlessReadOnly(() => evict(level, bytes - roomBytes)) ?? 0;
+        if (roomBytes < bytes) roomBytes += unlessReadOnly(() => evict(level, bytes - roomBytes, spared)) ?? 0;
       }
       return Math.max(0, Math.min(bytes, Math.floor(roomBytes)));
     },
@@ -130,13 +138,16 @@ function throwIfAmong(codes: readonly string[], thrown: unknown): void {
 }
 
 /** Removes packs of a level until `bytes` are free, and returns the bytes removed. */
-function evict(level: StoredLevel, bytes: number): number {
+function evict(level: StoredLevel, bytes: number, spared: ReadonlySet<string>): number {
+  const packs = namesIn(level.directory).filter(isPackName);
+  const evictable = packs.filter((name) => !spared.has(`${level.key}/${name}`));
   let removed = 0;
-  for (const name of namesIn(level.directory).filter(isPackName)) {
+  for (const name of evictable) {
     if (removed >= bytes) return removed;
     removed += bytesOfFile(level.directory, name);
     rmSync(path.join(level.directory, name), { force: true });
   }
+  if (evictable.length < packs.length) return removed;
   removeLevel(level);
   return level.bytes;
 }

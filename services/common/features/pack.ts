@@ -6,6 +6,8 @@
 
 import { createHash, randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
+import { canonicalJson } from '../data/digest.ts';
+import type { TimeRange } from '../data/manifest.ts';
 
 /** One cached representation of samples, such as their features at one boundary of a model. */
 export interface PackLevel {
@@ -57,6 +59,15 @@ const secondsBytes = 4;
 /** The size of an index without keys. */
 const fixedBytes = 2 * sampleKeyBytes + secondsBytes;
 const checksumBytes = 4;
+
+/** The key of an unaugmented sample, and of its compact copy. `content` identifies its bytes, as listed in manifests. */
+export function plainSampleKey(content: string, timeRange?: TimeRange): string {
+  return sampleKeyOf([content, null, ...(timeRange ? [timeRange] : [])]);
+}
+
+export function sampleKeyOf(facts: readonly unknown[]): string {
+  return createHash('sha256').update(canonicalJson(facts)).digest().toString('hex', 0, sampleKeyBytes);
+}
 
 /** Encodes rows, which are keyed by their samples' keys. */
 export function encodePack(

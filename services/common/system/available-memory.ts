@@ -3,16 +3,22 @@
 import { readFileSync } from 'node:fs';
 import os from 'node:os';
 
+/** In a pod, holds the container's memory limit or, without one, the node's allocatable memory, in bytes. */
+export const allocatableMemoryFile = '/etc/thaw-pod/allocatable-memory';
+
 /** The number of bytes: the cgroup's limit where there is one. */
 export function availableMemory(): number {
   const limit = process.constrainedMemory();
   return limit && limit < os.totalmem() ? limit : os.totalmem();
 }
 
-/** The bytes that can still be allocated before the kernel kills a process. The page cache counts as free. */
-export function freeMemory(): number {
-  const limit = availableMemory();
-  return Math.min(os.freemem(), limit < os.totalmem() ? limit - unreclaimableBytes() : limit);
+/** The bytes that can still be allocated before a process is killed or its pod is evicted. The page cache counts as free. */
+export function freeMemory(allocatableFile = allocatableMemoryFile): number {
+  const [limit, total] = [availableMemory(), os.totalmem()];
+  if (limit < total) return Math.min(os.freemem(), limit - unreclaimableBytes());
+  // A container cannot see the cgroup that limits all pods, so it assumes that the node's reserved memory is unused.
+  const reservedBytes = Math.max(0, total - (Number(textOf(allocatableFile)) || total));
+  return os.freemem() - reservedBytes;
 }
 
 /** The anonymous and shared memory of this process's cgroup, in cgroup v1 or v2; 0 if it is unknown. */

@@ -30,7 +30,8 @@ export function preprocessorPool(plan: PreprocessingPlan, { clock, log }: PoolPo
   let state = beginPreprocessing(plan, now());
   const update = (next: Preprocessing): void => {
     const facts = () => ({ copies: samplesDone(next), samples: plan.samples });
-    if (next.end?.fallback && !state.end) log.warn(facts(), `trainers make the missing copies: ${next.end.fallback}`);
+    const [before, fallback] = [state, next].map(({ end, stall }) => end?.fallback ?? stall);
+    if (fallback && !before) log.warn(facts(), `trainers make the missing copies: ${fallback}`);
     else if (state.holdsTrainers && !next.holdsTrainers) log.info(facts(), 'trainers no longer wait for the copies');
     state = next;
   };

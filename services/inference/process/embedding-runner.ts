@@ -6,6 +6,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { contentOf, readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { plainSampleKey } from '@thaw/common/features/pack.ts';
 import { tensorDigest, weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import {
   type EmbeddingSpec,
@@ -23,7 +24,6 @@ import { hasFixedPositions, packBlocks, positionOfKey } from '@thaw/trainer/cach
 import { type EmbeddingCache, embeddingCache } from '@thaw/trainer/cache/embedding-cache.ts';
 import type { Level } from '@thaw/trainer/cache/level.ts';
 import { prefixKey } from '@thaw/trainer/cache/prefix-key.ts';
-import { plainSampleKey } from '@thaw/trainer/cache/sample-key.ts';
 import { type Semaphore, semaphore } from '@thaw/trainer/data/semaphore.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineClass, PrefixProgram } from '@thaw/trainer/engine/engine.ts';

@@ -20,7 +20,8 @@ const resources: Readonly<Record<string, readonly [string, string]>> = {
   NetworkPolicy: ['apis/networking.k8s.io/v1', 'networkpolicies'],
   Lease: ['apis/coordination.k8s.io/v1', 'leases'],
   Workload: [kueueApi, 'workloads'],
-  // These two kinds are cluster-scoped.
+  // These kinds are cluster-scoped.
+  Node: ['api/v1', 'nodes'],
   ResourceFlavor: [kueueApi, 'resourceflavors'],
   WorkloadPriorityClass: [kueueApi, 'workloadpriorityclasses'],
 };

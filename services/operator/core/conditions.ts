@@ -5,6 +5,7 @@ import { type Condition, type ConditionType, conditionOf, type WithConditions } 
 import { annotations, type PodRole } from '@thaw/cluster/names.ts';
 import { idleText, slowExchangeText } from '@thaw/results/advice-text.ts';
 import { bucketWaitReason } from '@thaw/results/describe-phase.ts';
+import { requiredGpuLabel } from '../objects/gpu-nodes.ts';
 import {
   activeTrainers,
   type Facts,
@@ -16,7 +17,7 @@ import {
   podsOf,
   recentlyLostPod,
 } from './facts.ts';
-import { hasNodeFault, nodeFaultProblem } from './faulty-nodes.ts';
+import { faultyNodesOf, hasNodeFault, nodeFaultProblem } from './faulty-nodes.ts';
 import type { Outcome } from './outcome.ts';
 import { checkpointSecondsMax } from './overdue.ts';
 import { isKeptPaused } from './pausing.ts';
@@ -244,17 +245,22 @@ function problemOf(facts: Facts, role: PodRole): Problem | null {
     ({ isReady, isRunning, problem }) => !isReady && problem !== null && !isRunning,
   );
   const pod = living ?? recentlyLostPod(facts, role);
-  return pod?.problem ? { ...pod.problem, message: `${pod.name}: ${pod.problem.message}` } : null;
+  if (!pod?.problem) return null;
+  const label = living?.requiresGpuModel && living.node === undefined && requiredGpuLabel(facts.job);
+  const model = label ? `; the pod needs the job's GPU model (${label.join('=')})` : '';
+  return { ...pod.problem, message: `${pod.name}: ${pod.problem.message}${model}` };
 }
 
-/** A refused trainer restarts and is refused again, so its problem is also reported while it runs. */
+/** The problem of a refused trainer, or of its replacement that finds no other node. */
 function engineMismatch(facts: Facts): Problem | null {
-  const { problem } = podsOf(facts, 'trainer').find(hasOtherEngine) ?? {};
-  if (!problem) return null;
+  const trainers = podsOf(facts, 'trainer');
+  const isWaiting = trainers.some(({ awaitsOtherNodeSince }) => awaitsOtherNodeSince !== undefined);
+  const refusal = trainers.find(hasOtherEngine)?.problem?.message ?? (isWaiting && faultyNodesOf(facts).engineRefusal);
+  if (!refusal) return null;
   const { name, namespace } = facts.job.metadata;
   const command = `kubectl annotate -n ${namespace} ftj/${name} ${annotations.allowEngineChange}=true`;
   const remedy = `The job waits for matching nodes. To continue on the new engine, run \`${command}\`, then suspend and resume the job`;
-  return { ...problem, message: `${problem.message}. ${remedy}` };
+  return { reason: 'EngineClassMismatch', message: `${refusal}. ${remedy}` };
 }
 
 export function falseCondition(reason: string, message: string): ConditionState {

@@ -1,6 +1,6 @@
 // The observed state of one job: the FineTuneJob object, its pods and its coordinator's status.
 
-import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { conditionOf, type FineTuneJob, type GpuModelStatus } from '@thaw/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/cluster/names.ts';
 import type { IdleTrainers__Output } from '@thaw/proto/gen/thaw/v1/IdleTrainers.ts';
 import type { JobOutlook__Output } from '@thaw/proto/gen/thaw/v1/JobOutlook.ts';
@@ -29,6 +29,8 @@ export interface Facts {
   /** The job's Kueue state, or null if Kueue does not manage it. */
   readonly queue: QueueFacts | null;
   readonly refusals?: Refusals;
+  /** The GPU model of a ready trainer, while the job's status has none. */
+  readonly foundGpuModel?: GpuModelStatus | undefined;
   /** Time at which these facts were read, in Unix milliseconds. */
   readonly now: number;
 }
@@ -39,6 +41,8 @@ export interface Refusals {
   readonly preprocessor: Problem | null;
   /** Why the dry run of a trainer's pod failed. */
   readonly trainer: Problem | null;
+  /** True once that dry run has succeeded. */
+  readonly acceptsTrainer?: boolean;
 }
 
 export interface DeploymentFacts {
@@ -47,12 +51,16 @@ export interface DeploymentFacts {
   readonly refusal: Problem | null;
   /** Present while the Deployment is paused, so that its ReplicaSet can avoid nodes. */
   readonly faultyNodes?: FaultyNodes;
+  /** True if new pods require the job's GPU model. */
+  readonly requiresGpuModel?: boolean;
 }
 
 export interface FaultyNodes {
   readonly avoided: readonly string[];
   /** Nodes that are allowed again, because a trainer found no other. */
   readonly retried: readonly string[];
+  /** The coordinator's message, if it has refused a trainer on an avoided node. */
+  readonly engineRefusal?: string;
 }
 
 export interface PodFacts {
@@ -62,6 +70,7 @@ export interface PodFacts {
   readonly replicaSet?: string;
   /** Since when a pod that avoids faulty nodes has found no other, in Unix milliseconds. */
   readonly awaitsOtherNodeSince?: number;
+  readonly requiresGpuModel?: boolean;
   readonly isReady: boolean;
   /** Since when the pod is ready, in Unix milliseconds; absent if it is not. */
   readonly readyAt?: number;
@@ -157,9 +166,11 @@ export interface QueueFacts {
   readonly additions: readonly AdditionFacts[];
   /** The Workload for the broker and the coordinator before the trainers are due. */
   readonly preparation?: EarlyWorkloadFacts;
-  /** The Workload for the preprocessing pods. */
-  readonly preprocessing?: EarlyWorkloadFacts;
+  /** The Workloads for the preprocessing pods, oldest first. Each requests what the earlier ones did not get. */
+  readonly preprocessing?: readonly PreprocessingWorkloadFacts[];
 }
+
+export type PreprocessingWorkloadFacts = EarlyWorkloadFacts & Pick<AdditionFacts, 'isElsewhere'>;
 
 export interface EarlyWorkloadFacts extends Omit<WorkloadFacts, 'trainers' | 'canGrow'> {
   /** Number of pods that Kueue has assigned quota to. */
@@ -186,6 +197,8 @@ export interface WorkloadFacts {
   readonly hasStarted: boolean;
   /** False if an admission check has bound the trainers to this Workload, so other Workloads cannot add quota. */
   readonly canGrow: boolean;
+  /** True if Kueue could admit the Workload again on another GPU model than the job's. */
+  readonly allowsOtherGpus?: boolean;
   /** Number of trainers that the quota covers. */
   readonly trainers: number;
   /** Kueue's reason why the job may not run pods. */

@@ -4,13 +4,25 @@
 import { annotations } from '@thaw/cluster/names.ts';
 import { podLimits } from '@thaw/common/failures/policy.ts';
 import type { TrainerFault__Output } from '@thaw/proto/gen/thaw/v1/TrainerFault.ts';
+import { requiredGpuLabel } from '../objects/gpu-nodes.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
-import { type Facts, type FaultyNodes, type GonePod, isRecent, type PodFacts, type Problem, podsOf } from './facts.ts';
+import {
+  type Facts,
+  type FaultyNodes,
+  type GonePod,
+  hasOtherEngine,
+  isRecent,
+  type PodFacts,
+  type Problem,
+  podsOf,
+} from './facts.ts';
 
 export interface Relocation {
   readonly nodes: FaultyNodes;
   /** The pods to delete once their ReplicaSet avoids exactly `nodes.avoided`. */
   readonly pods: readonly (PodFacts | GonePod)[];
+  /** The ReplicaSets to change besides those of `pods`. */
+  readonly replicaSets?: readonly string[];
 }
 
 const rememberedNodesMax = 32;
@@ -19,7 +31,7 @@ const rejectedPodsMax = 20;
 const startErrors: readonly string[] = ['StartError', 'RunContainerError', 'CreateContainerError'];
 
 export function relocationOf(facts: Facts): Relocation | null {
-  const { avoided, retried } = faultyNodesOf(facts);
+  const { avoided, retried, engineRefusal } = faultyNodesOf(facts);
   const trainers = podsOf(facts, 'trainer');
   const suspectsNodes = avoided.length + retried.length < podLimits.suspectedNodes || trainsWithout(facts, []);
   const failing = trainers.filter((pod) => hasNodeFault(facts, pod) || (suspectsNodes && hasUnreportedFault(pod)));
@@ -28,12 +40,22 @@ export function relocationOf(facts: Facts): Relocation | null {
     ...failing.filter(({ node = '' }) => !retried.includes(node) || trainsWithout(facts, retried)),
     ...rejectedPods(facts),
   ];
-  if (faulty.length > 0) {
-    const added = faulty.flatMap(({ node }) => node ?? []);
-    const nodes = { avoided: joined(avoided, added), retried: retried.filter((node) => !added.includes(node)) };
-    return { nodes, pods: faulty };
+  // A refused trainer would only hold its GPU. If it did not ask for the job's GPU model, its replacement does.
+  const refused = trainers.filter((pod) => hasOtherEngine(pod) && !faulty.includes(pod));
+  const unexplained = refused.filter((pod) => pod.requiresGpuModel || requiredGpuLabel(facts.job) === null);
+  if (faulty.length + refused.length > 0) {
+    const added = [...faulty, ...unexplained].flatMap(({ node }) => node ?? []);
+    const refusal = unexplained[0]?.problem?.message ?? engineRefusal;
+    const nodes = {
+      avoided: joined(avoided, added),
+      retried: retried.filter((node) => !added.includes(node)),
+      ...(refusal !== undefined && { engineRefusal: refusal }),
+    };
+    return { nodes, pods: [...faulty, ...refused] };
   }
-  const seconds = podLimits.otherNodeSeconds[trainsWithout(facts, avoided) ? 'whileTraining' : 'otherwise'];
+  // A node with another engine rarely changes, so it is tried as seldom as possible.
+  const isPatient = engineRefusal !== undefined || trainsWithout(facts, avoided);
+  const seconds = podLimits.otherNodeSeconds[isPatient ? 'whileTraining' : 'otherwise'];
   const waiting = trainers.filter(({ awaitsOtherNodeSince }) => awaitsOtherNodeSince !== undefined);
   if (!waiting.some(({ awaitsOtherNodeSince = 0 }) => facts.now - awaitsOtherNodeSince >= 1000 * seconds)) return null;
   return { nodes: { avoided: [], retried: joined(retried, avoided) }, pods: waiting };
@@ -65,10 +87,11 @@ export function hasNodeFault(facts: Facts, { name, role, node, isReady, problem 
 
 /** The newest fault of a node that is avoided or has a failed pod. The coordinator also lists nodes that have recovered. */
 export function nodeFaultProblem(facts: Facts): Problem | null {
-  const { avoided } = faultyNodesOf(facts);
+  const { avoided, engineRefusal } = faultyNodesOf(facts);
   const failing = facts.pods.filter((pod) => hasNodeFault(facts, pod)).map(({ node }) => node);
   const fault = faultsOf(facts).findLast(({ node }) => avoided.includes(node) || failing.includes(node));
   const effect = avoided.length > 0 ? `; new trainers avoid ${avoided.join(', ')}` : '';
+  if (!fault && engineRefusal) return { reason: 'EngineClassMismatch', message: `${engineRefusal}${effect}` };
   if (!fault)
     return effect
       ? { reason: 'NodeFaulty', message: `a trainer kept crashing, could not start or lost its GPU${effect}` }
@@ -80,14 +103,19 @@ export const noFaultyNodes: FaultyNodes = { avoided: [], retried: [] };
 
 export function faultyNodesIn({ metadata }: KubernetesObject): FaultyNodes {
   const listed = (key: string): string[] => metadata.annotations?.[key]?.split(',') ?? [];
-  return { avoided: listed(annotations.avoidedNodes), retried: listed(annotations.retriedNodes) };
+  const engineRefusal = metadata.annotations?.[annotations.engineRefusal];
+  return {
+    avoided: listed(annotations.avoidedNodes),
+    retried: listed(annotations.retriedNodes),
+    ...(engineRefusal !== undefined && { engineRefusal }),
+  };
 }
 
 function faultsOf({ coordinator }: Facts): readonly TrainerFault__Output[] {
   return coordinator.reported?.faults ?? [];
 }
 
-function faultyNodesOf({ deployments }: Facts): FaultyNodes {
+export function faultyNodesOf({ deployments }: Facts): FaultyNodes {
   return deployments.get('trainer')?.faultyNodes ?? noFaultyNodes;
 }
 

@@ -1,8 +1,8 @@
 // Summarizes pods and Deployments: whether a pod is running and, if not, the message of the component that blocks it.
 
-import { defaultClaim, labels, type PodRole } from '@thaw/cluster/names.ts';
+import { annotations, defaultClaim, labels, type PodRole } from '@thaw/cluster/names.ts';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
-import type { ContainerState, ContainerStatus, Deployment, Pod } from '../objects/kubernetes.ts';
+import type { ContainerState, ContainerStatus, Deployment, Pod, PodTemplate } from '../objects/kubernetes.ts';
 import type { DeploymentFacts, PodFacts, Problem } from './facts.ts';
 import { faultyNodesIn } from './faulty-nodes.ts';
 import { trainerObstacle } from './scheduling-obstacle.ts';
@@ -17,7 +17,16 @@ export function deploymentFacts(deployment: Deployment): DeploymentFacts {
   const { spec, status } = deployment;
   const failure = status?.conditions?.find(({ type, status: is }) => type === 'ReplicaFailure' && is === 'True');
   const refusal = failure ? podRefusal(failure.message ?? '', deployment.metadata.labels?.[labels.role]) : null;
-  return { replicas: spec.replicas ?? 1, refusal, ...(spec.paused && { faultyNodes: faultyNodesIn(deployment) }) };
+  return {
+    replicas: spec.replicas ?? 1,
+    refusal,
+    ...(spec.paused && { faultyNodes: faultyNodesIn(deployment) }),
+    ...([deployment, spec.template].some(namesGpuModel) && { requiresGpuModel: true }),
+  };
+}
+
+function namesGpuModel(object: Pick<PodTemplate, 'metadata'> | undefined): boolean {
+  return object?.metadata?.annotations?.[annotations.gpuModel] !== undefined;
 }
 
 /** Summarizes the API server's reason for rejecting a pod of this role. */
@@ -48,6 +57,7 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
     name: metadata.name,
     role,
     ...placementOf(pod),
+    ...(namesGpuModel(pod) && { requiresGpuModel: true }),
     isReady: ready !== undefined,
     ...(ready?.lastTransitionTime && { readyAt: new Date(ready.lastTransitionTime).getTime() }),
     isRunning: container?.state?.running !== undefined,

@@ -125,11 +125,16 @@ it('an outage of the bucket is the reason why the job is not running', () => {
   assert.deepEqual([status.reason, status.progress?.now], ['WaitingForBucket', 'copies 50%']);
 });
 
-it('a coordinator that restarts after the copies were made gets one pod, and its trainers', () => {
+it('the pods return if a resumed coordinator misses many copies', () => {
   const job = aVideoJob({}, decided(done).status);
-  const decision = decided({ podsWorking: 0 }, { job, replicas: { trainer: 2, preprocessor: 0 } });
-  const { preprocessor, trainer } = decision.replicas;
-  assert.deepEqual([preprocessor, trainer, reasonOf(decision, 'Preprocessing')], [1, 2, 'False CopiesDone']);
+  for (const trainer of [0, 2]) {
+    const decision = decided({}, { job, replicas: { trainer, preprocessor: 0 } });
+    const { replicas } = decision;
+    assert.deepEqual(
+      [replicas.preprocessor, replicas.trainer, reasonOf(decision, 'Preprocessing')],
+      [3, trainer, 'True MakingCopies'],
+    );
+  }
 });
 
 it('autoscaling ignores advice while the trainers are held', () => {
@@ -144,7 +149,11 @@ it("pending pods show the scheduler's message at once, and the fallback keeps it
   assert.equal(status.reason, 'Unschedulable');
   assert.match(conditionText(status, 'Preprocessing'), /^True Unschedulable: 0 of 3 .*p1: Insufficient cpu$/);
   assert.ok(eventsBetween(starting, status).includes('Warning Unschedulable'));
-  const left = decided({ ...done, fallback: 'no progress' }, { job: aVideoJob({}, status), pods: base }).status;
+  const stall = { podsWorking: 0, holdsTrainers: false, fallback: 'no progress' };
+  const stalled = decided(stall, { job: aVideoJob({}, status), ...pending });
+  assert.deepEqual([stalled.replicas.preprocessor, stalled.replicas.trainer], [3, 2]);
+  assert.match(conditionText(stalled.status, 'Preprocessing'), /^True LeftToTrainers: .*no progress.*Insufficient cpu/);
+  const left = decided({ ...done, fallback: 'no progress' }, { job: aVideoJob({}, stalled.status), pods: base }).status;
   assert.match(conditionText(left, 'Preprocessing'), /^False LeftToTrainers: .*no progress.*Insufficient cpu/);
   assert.ok(eventsBetween(status, left).includes('Warning LeftToTrainers'));
   for (const says of [null, { state: 'Succeeded' }, { preprocessing: undefined as never }, {}]) {
@@ -196,6 +205,13 @@ it('a rejected dry run is reported only until the trainers start', () => {
   const [held, started] = [decided({}, { refusals }), decided({ holdsTrainers: false }, { refusals })];
   assert.deepEqual([held.checksTrainers, reasonOf(held, 'TrainersBlocked')], [true, 'True QuotaExceeded']);
   assert.deepEqual([started.checksTrainers, reasonOf(started, 'TrainersBlocked')], [false, 'absent']);
+});
+
+it('a restarted operator does not repeat a dry run that has passed', () => {
+  const passed = decided({}, { refusals: { preprocessor: null, trainer: null, acceptsTrainer: true } }).status;
+  const unconnected = decided({}, { job: aVideoJob({}, passed), says: null }).status;
+  const later = decided({}, { job: aVideoJob({}, unconnected) });
+  assert.deepEqual([later.checksTrainers, reasonOf(later, 'TrainersBlocked')], [false, 'False Accepted']);
 });
 
 for (const [operation, action, now] of [

@@ -1,8 +1,9 @@
 // Decides how many preprocessing pods a job has, whether its trainers wait for them, and what the status reports about
-// both. The coordinator decides when the pods have failed for too long, so no problem here ends a job. Pure.
+// both. The coordinator decides when the trainers stop waiting for the pods, so no problem here ends a job. Pure.
 
 import { type Condition, conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/cluster/names.ts';
+import { sumOf } from '@thaw/common/data/sum.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { bucketWaitReason } from '@thaw/results/describe-phase.ts';
 import { type Facts, isRecent, type Problem, podsOf } from './facts.ts';
@@ -22,7 +23,7 @@ export function mayPreprocess({ spec }: FineTuneJob): boolean {
 }
 
 /**
- * Whether the trainers wait for the copies. A restarted coordinator holds them again until a pod has reported, which
+ * Whether the trainers wait for the copies. A restarted coordinator holds them again if many copies are missing, which
  * must not remove running trainers or leave their Kueue quota idle.
  */
 export function holdsTrainers(facts: Facts): boolean {
@@ -33,25 +34,31 @@ function areTrainersRequested({ deployments, queue }: Facts): boolean {
   return (deployments.get('trainer')?.replicas ?? 0) > 0 || Boolean(queue?.workload);
 }
 
-/** Whether preprocessing has ended, although a restarted coordinator does not know that yet. */
-function isPast(facts: Facts): boolean {
-  return conditionOf(facts.job, 'Preprocessing')?.status === 'False' && areTrainersRequested(facts);
-}
-
 /** The number of preprocessing pods that a job wants while it is neither stopped nor over. */
 export function preprocessorsWanted(facts: Facts): number {
   const { job, coordinator, deployments, isForeign } = facts;
   if (isForeign || job.metadata.annotations?.[annotations.cancelled] !== undefined) return 0;
   if (!coordinator.reported) return deployments.get('preprocessor')?.replicas ?? 0;
-  const { podsWanted = 0 } = coordinator.reported.preprocessing ?? {};
-  // One pod is enough to report the copies that exist.
-  return isPast(facts) ? Math.min(1, podsWanted) : podsWanted;
+  return yieldsQuota(facts) ? 0 : (coordinator.reported.preprocessing?.podsWanted ?? 0);
 }
 
-/** The pods that the job's Kueue quota covers. Kueue may admit fewer than were requested. */
+/** Stalled pods give up their quota for the first part of each period. */
+const yieldSeconds = { part: 60, period: 600 };
+
+/** Pods that have quota but no nodes must not keep the trainers, which are to replace them, out of the queue. */
+function yieldsQuota({ queue, coordinator, now }: Facts): boolean {
+  const { workload, preprocessing = [] } = queue ?? {};
+  if (!coordinator.reported?.preprocessing?.fallback || workload?.state !== 'waiting') return false;
+  const waitedSeconds = (now - (workload.createdAt ?? now)) / 1000;
+  return preprocessing[0]?.state !== 'waiting' && waitedSeconds % yieldSeconds.period < yieldSeconds.part;
+}
+
+/** The pods that the job's Kueue quota covers. All are placed by the first Workload, so the others depend on it. */
 export function preprocessorQuota({ queue }: Facts): number {
   if (!queue?.name) return Number.POSITIVE_INFINITY;
-  return queue.preprocessing?.state === 'admitted' ? queue.preprocessing.pods : 0;
+  const { preprocessing = [] } = queue;
+  const usable = preprocessing.filter(({ state, isElsewhere }) => state === 'admitted' && !isElsewhere);
+  return preprocessing[0]?.state === 'admitted' ? sumOf(usable.map(({ pods }) => pods)) : 0;
 }
 
 /**
@@ -62,17 +69,24 @@ export function preprocessingCondition(facts: Facts, isActive: boolean): Conditi
   const { reported } = facts.coordinator;
   const before = conditionOf(facts.job, 'Preprocessing');
   const ended = before?.status === 'False' ? before : undefined;
-  if (!isActive || reported?.state === 'Suspended' || isPast(facts)) return ended;
+  if (!isActive || reported?.state === 'Suspended') return ended;
   if (!reported) return before;
   if (!reported.preprocessing) return ended;
-  if (reported.preprocessing.podsWanted > 0) return { status: 'True', ...activityOf(facts) };
+  const { podsWanted, fallback } = reported.preprocessing;
+  const left = `the trainers make the missing copies: ${fallback}`;
+  if (podsWanted > 0) {
+    const { reason, message } = activityOf(facts);
+    if (fallback === '') return { status: 'True', reason, message };
+    return { status: 'True', reason: 'LeftToTrainers', message: `${left} (${reason}: ${message})` };
+  }
   if (ended) return ended;
-  const { fallback } = reported.preprocessing;
   if (fallback === '') return { status: 'False', reason: 'CopiesDone', message: 'the compact copies are made' };
   // The pods are about to be removed, and their problem with them.
-  const cause = before && before.reason !== workingReason ? ` (${before.reason}: ${before.message})` : '';
-  const message = `the trainers make the missing copies: ${fallback}${cause}`;
-  return { status: 'False', reason: 'LeftToTrainers', message };
+  return {
+    status: 'False',
+    reason: 'LeftToTrainers',
+    message: before?.reason === 'LeftToTrainers' ? before.message : left,
+  };
 }
 
 /** The Running condition of a job whose trainers wait for the copies. */
@@ -90,12 +104,21 @@ export function runningWhileHeld(facts: Facts): ConditionState {
   return { status: 'False', reason: reason === workingReason ? 'Starting' : reason, message };
 }
 
-/** Present while the API server would reject the pod of a trainer that waits for the copies. */
+/** The outcome of the dry run of a trainer's pod, while the trainers wait for the copies. */
 export function trainersBlockedCondition(facts: Facts): ConditionState | undefined {
+  // A restarted operator has no coordinator's status at first.
+  if (facts.coordinator.reported && !holdsTrainers(facts)) return undefined;
+  if (areTrainersAccepted(facts))
+    return { status: 'False', reason: 'Accepted', message: "a trainer's pod passed a dry run" };
   const refusal = facts.refusals?.trainer;
   if (!refusal || !holdsTrainers(facts)) return undefined;
   const message = `the cluster would reject the trainers' pods, which start after preprocessing: ${refusal.message}`;
   return { status: 'True', reason: refusal.reason, message };
+}
+
+/** A dry run that has passed is not repeated, because the preprocessing pods may fill the ResourceQuota by then. */
+export function areTrainersAccepted({ job, refusals }: Facts): boolean {
+  return refusals?.acceptsTrainer === true || conditionOf(job, 'TrainersBlocked')?.status === 'False';
 }
 
 const workingReason = 'MakingCopies';
@@ -117,7 +140,7 @@ function problemOf(facts: Facts, wanted: number): Problem | null {
     podsOf(facts, 'preprocessor').find(({ problem }) => problem !== null) ??
     facts.gone.find((gone) => gone.role === 'preprocessor' && isRecent(facts, gone));
   if (pod?.problem) return { reason: pod.problem.reason, message: `${pod.name}: ${pod.problem.message}` };
-  const [workload, quota] = [facts.queue?.preprocessing, preprocessorQuota(facts)];
+  const [workload, quota] = [facts.queue?.preprocessing?.[0], preprocessorQuota(facts)];
   if (!workload || quota >= wanted) return null;
   return quota === 0 ? workload.problem : { reason: workingReason, message: `Kueue has admitted ${quota}` };
 }

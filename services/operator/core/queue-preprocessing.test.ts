@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Condition, FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
 import { aJob, aPod, aVideoJob, type SomeFacts, someFacts, startedAt, whileCopying } from '../testing/some-facts.ts';
-import type { EarlyWorkloadFacts, WorkloadFacts } from './facts.ts';
+import type { EarlyWorkloadFacts, PreprocessingWorkloadFacts, WorkloadFacts } from './facts.ts';
 import { handoverSecondsMax } from './queue-preprocessing.ts';
 import { type Decision, reconcile } from './reconcile.ts';
 
@@ -10,6 +10,8 @@ interface Situation extends Omit<SomeFacts, 'queue'> {
   /** Admitted and started, unless it is null. */
   readonly preparation?: Partial<EarlyWorkloadFacts> | null;
   readonly preprocessing?: Partial<EarlyWorkloadFacts>;
+  /** A second Workload for preprocessing pods. */
+  readonly more?: Partial<PreprocessingWorkloadFacts>;
   readonly main?: Partial<WorkloadFacts>;
   readonly queue?: string | null;
 }
@@ -21,7 +23,9 @@ const evicted = { state: 'evicted' } as const;
 const now = startedAt + 3_600_000;
 const base = [aPod('broker'), aPod('coordinator')];
 
-function decided({ preparation = {}, preprocessing, main, queue = 'team', replicas, ...facts }: Situation): Decision {
+function decided(situation: Situation): Decision {
+  const { preparation = {}, preprocessing, more, main, queue = 'team', replicas, ...facts } = situation;
+  const usable = { ...admitted, isElsewhere: false, createdAt: now };
   return reconcile(
     someFacts({
       job: aVideoJob(),
@@ -30,7 +34,10 @@ function decided({ preparation = {}, preprocessing, main, queue = 'team', replic
         additions: [],
         workload: main ? { ...admitted, name: 'main', canGrow: true, trainers: 2, createdAt: now, ...main } : null,
         ...(preparation && { preparation: { ...admitted, name: 'prepare', pods: 2, ...preparation } }),
-        ...(preprocessing && { preprocessing: { ...admitted, name: 'preprocess', pods: 3, ...preprocessing } }),
+        preprocessing: [
+          ...(preprocessing ? [{ ...usable, name: 'preprocess', pods: 3, ...preprocessing }] : []),
+          ...(more ? [{ ...usable, name: 'more', pods: 2, ...more }] : []),
+        ],
       },
       pods: base,
       replicas: { trainer: 0, preprocessor: 0, ...replicas },
@@ -53,6 +60,12 @@ const nearly = { ...working, says: whileCopying({ holdsTrainers: false }) };
 const done = { says: whileCopying({ holdsTrainers: false, podsWanted: 0 }) };
 const plain = { says: { state: 'Gathering', trainersReady: 0 } };
 const long = { ...waiting, createdAt: now - 1000 * handoverSecondsMax };
+const one = { ...working, replicas: { preprocessor: 1 }, preprocessing: { pods: 1 } };
+const three = { ...one, pods: [...base, ...Array(3).fill(aPod('preprocessor'))], replicas: { preprocessor: 3 } };
+const stalled = {
+  says: whileCopying({ holdsTrainers: false, podsWorking: 0, fallback: 'no pod' }),
+  job: jobWith('True'),
+};
 const suspended = aVideoJob({ suspend: true });
 const trained = aVideoJob({}, { conditions: [], progress: { step: 5 } } as unknown as FineTuneJobStatus);
 
@@ -72,6 +85,38 @@ const cases: readonly [what: string, situation: Situation, step: string, pods: s
   ['starts none of them without quota', { preprocessing: waiting }, '', '1 0 0'],
   ['starts as many as Kueue admits', { preprocessing: { pods: 2, hasStarted: false } }, '', '1 2 0'],
   ['reports the first of them', { ...working, preprocessing: { hasStarted: false } }, 'start preprocess', '1 3 0'],
+  ['requests the pods that Kueue has not admitted', one, 'preprocess', '1 1 0'],
+  ['keeps its pods while that request waits', { ...one, more: waiting }, '', '1 1 0'],
+  ['grows when it is admitted', { ...one, more: { hasStarted: false } }, '', '1 3 0'],
+  ['reports the added pods', { ...three, more: { hasStarted: false } }, 'start more', '1 3 0'],
+  ['declines quota on other nodes', { ...one, more: { isElsewhere: true } }, 'decline more', '1 1 0'],
+  ['loses only the added pods if those are preempted', { ...three, more: evicted }, '', '1 1 0'],
+  ['then requests them anew', { ...one, more: evicted }, 'withdraw more', '1 1 0'],
+  [
+    'releases all their quota if the first is preempted',
+    { preprocessing: evicted, more: {} },
+    'withdraw more',
+    '1 0 0',
+  ],
+  [
+    'queues more pods behind its trainers',
+    { ...one, more: { ...waiting, createdAt: now - 1000 }, main: waiting },
+    'withdraw more',
+    '1 1 0',
+  ],
+  [
+    'offers the quota of stalled pods to its trainers',
+    { ...stalled, preprocessing: {}, main: waiting },
+    'withdraw preprocess',
+    '1 0 0',
+  ],
+  ['requests it again if the trainers keep waiting', { ...stalled, main: long }, 'preprocess', '1 0 0'],
+  [
+    'keeps stalled pods beside its trainers',
+    { ...stalled, preparation: null, preprocessing: {}, main: {} },
+    '',
+    '1 3 2',
+  ],
   ['loses only them if they are preempted', { ...working, preprocessing: evicted }, '', '1 0 0'],
   ['requeues them once they are gone', { preprocessing: evicted }, 'giveBack preprocess', '1 0 0'],
   ['requests its trainers when the copies are nearly done', nearly, 'ask', '1 3 0'],

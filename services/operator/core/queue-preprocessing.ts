@@ -1,17 +1,18 @@
 // Kueue quota of a job that may have preprocessing pods (ADR 22). Its main Workload, which includes the trainers, is
 // created only when they are due. Until then, a preparation Workload covers the broker and the coordinator. The
-// preprocessing pods have a third Workload, without which the job continues. Quota is released only when no pod uses it.
+// preprocessing pods have their own Workloads, without which the job continues. An admitted one cannot grow, so another
+// requests the pods that it did not get. Quota is released only when no pod uses it.
 
 import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { PreprocessingStatus__Output } from '@thaw/proto/gen/thaw/v1/PreprocessingStatus.ts';
-import { type Facts, hasNoPods, podsOf } from './facts.ts';
-import { holdsTrainers, mayPreprocess } from './preprocessing.ts';
+import { type Facts, hasNoPods, type PreprocessingWorkloadFacts, podsOf } from './facts.ts';
+import { holdsTrainers, mayPreprocess, preprocessorQuota } from './preprocessing.ts';
 import type { QuotaStep } from './queue-quota.ts';
 
 export type EarlyStep =
   /** Creates the preparation Workload. */
   | { readonly kind: 'prepare' }
-  /** Creates the Workload of the preprocessing pods. */
+  /** Creates a Workload for this many more preprocessing pods. */
   | { readonly kind: 'preprocess'; readonly wanted: PreprocessingStatus__Output };
 
 /**
@@ -72,21 +73,43 @@ function areTrainersDue(facts: Facts): boolean {
   return isReachable && reported?.state !== 'Suspended' && !holdsTrainers(facts);
 }
 
-/** The next action on the Workload of the preprocessing pods. `pods` is the number that the job wants now. */
+/** The next action on the Workloads of the preprocessing pods. `pods` is the number that the job wants now. */
 export function preprocessingStep(facts: Facts, pods: number): EarlyStep | QuotaStep | null {
-  const { name: queue = null, preprocessing: workload } = facts.queue ?? {};
+  const { name: queue = null, preprocessing: workloads = [] } = facts.queue ?? {};
   const deployment = facts.deployments.get('preprocessor');
-  const isEmpty = !deployment?.replicas && !facts.pods.some(({ role }) => role === 'preprocessor');
-  if (!workload) {
-    const reported = facts.coordinator.reported?.preprocessing;
-    const wanted = reported && { ...reported, podsWanted: pods };
-    // An existing Deployment shows that the API server accepts the pod template.
-    return queue !== null && pods > 0 && wanted && deployment && isEmpty ? { kind: 'preprocess', wanted } : null;
+  const inUse = Math.max(deployment?.replicas ?? 0, facts.pods.filter(({ role }) => role === 'preprocessor').length);
+  const running = podsOf(facts, 'preprocessor').filter(({ isRunning }) => isRunning).length;
+  const quota = preprocessorQuota(facts);
+  // The newest goes first, because the first one determines the pods' flavor.
+  for (const [index, workload] of [...workloads.entries()].reverse()) {
+    const isUnneeded = pods === 0 || (index > 0 && workloads[0]?.state !== 'admitted');
+    if (queue === null || (isUnneeded && inUse === 0)) return { kind: 'withdraw', name: workload.name };
+    // The pods work independently, so one is enough.
+    const isStarted = running > quota - workload.pods;
+    const kind = actionFor(facts, workload, { isEmpty: inUse <= quota, isStarted });
+    if (kind) return { kind, name: workload.name };
   }
-  const { name, state, hasStarted } = workload;
-  if (queue === null || (isEmpty && (pods === 0 || state === 'finished'))) return { kind: 'withdraw', name };
-  if (state === 'evicted') return isEmpty ? { kind: 'giveBack', name } : null;
-  // The pods work independently, so one is enough.
-  const isRunning = podsOf(facts, 'preprocessor').some((pod) => pod.isRunning);
-  return state === 'admitted' && !hasStarted && isRunning ? { kind: 'start', name } : null;
+  const reported = facts.coordinator.reported?.preprocessing;
+  // An existing Deployment shows that the API server accepts the pod template.
+  if (queue === null || !reported || !deployment || pods <= quota || inUse > quota) return null;
+  const canGrow = workloads.every(({ state, hasStarted }) => state === 'admitted' && hasStarted);
+  return canGrow ? { kind: 'preprocess', wanted: { ...reported, podsWanted: pods - quota } } : null;
+}
+
+/** `isEmpty` means that the usable quota covers all pods. A deactivated Workload stays, so that it is not created again. */
+function actionFor(
+  { queue }: Facts,
+  { state, isActive, isElsewhere, hasStarted, createdAt = 0 }: PreprocessingWorkloadFacts,
+  { isEmpty, isStarted }: { readonly isEmpty: boolean; readonly isStarted: boolean },
+) {
+  if (state === 'evicted' || state === 'finished') {
+    if (!isEmpty) return null;
+    // A later Workload may have taken over a part of its request.
+    const isReplaced = state === 'finished' || (isActive && (queue?.preprocessing?.length ?? 0) > 1);
+    return isReplaced ? 'withdraw' : 'giveBack';
+  }
+  if (isElsewhere) return isActive ? 'decline' : null;
+  // An older Workload would come before the trainers in the queue, and could preempt them.
+  if (state === 'waiting') return isActive && createdAt < (queue?.workload?.createdAt ?? 0) ? 'withdraw' : null;
+  return state === 'admitted' && !hasStarted && isStarted ? 'start' : null;
 }

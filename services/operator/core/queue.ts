@@ -43,7 +43,8 @@ function workloadStep(facts: Facts, outcome: Outcome | null): WorkloadStep | nul
   if (shouldRun && hasStarted !== hasRequiredPods(facts)) return hasStarted ? 'stall' : 'start';
   if (!isEmpty) return null;
   if (outcome) return 'finish';
-  if (state === 'evicted') return 'giveBack';
+  // Kueue would admit it again at once, and it cannot be changed while it has quota.
+  if (state === 'evicted') return workload.allowsOtherGpus && isActive ? 'withdraw' : 'giveBack';
   if (isKeptPaused(facts)) return isActive ? 'withdraw' : null;
   return state === 'waiting' && !matchesSpec ? 'renew' : null;
 }

@@ -5,8 +5,9 @@ import type { FineTuneJobStatus } from '@thaw/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/cluster/names.ts';
 import { type Facts, hasNoPods, podsOf } from './facts.ts';
 import { type Relocation, relocationOf } from './faulty-nodes.ts';
+import { gpuModelRelocation } from './gpu-model.ts';
 import { type Outcome, outcomeOf } from './outcome.ts';
-import { holdsTrainers, preprocessorsWanted } from './preprocessing.ts';
+import { areTrainersAccepted, holdsTrainers, preprocessorsWanted } from './preprocessing.ts';
 import { isStopped, type QueueStep, queueStep, trainersAdmitted } from './queue.ts';
 import { statusOf } from './status.ts';
 import { type CoordinatorRequest, type Wanted, waitsForEarlier, wantedPods } from './wanted-pods.ts';
@@ -28,7 +29,7 @@ export interface Decision {
   /** True while the trainers wait for the copies, so that only a dry run can show whether their pods are admitted. */
   readonly checksTrainers: boolean;
   readonly replicas: Wanted['replicas'];
-  /** The trainer pods to replace because of a node's fault. */
+  /** The trainer pods to replace because of their node, and the nodes that new pods may get. */
   readonly relocation: Relocation | null;
   /** The request to send to the coordinator. */
   readonly request: CoordinatorRequest | null;
@@ -54,9 +55,9 @@ export function reconcile(facts: Facts): Decision {
     takesOver: facts.isForeign && outcome === null && (replicas.broker > 0 || !hasNoPods(facts)),
     needsWorkspace: outcome === null && needsWorkspace(facts),
     needsPreprocessors: needsObjects && preprocessorsWanted(facts) > 0 && !facts.deployments.has('preprocessor'),
-    checksTrainers: needsObjects && holdsTrainers(facts),
+    checksTrainers: needsObjects && holdsTrainers(facts) && !areTrainersAccepted(facts),
     replicas,
-    relocation: replicas.trainer > 0 && !isStopped(facts) ? relocationOf(facts) : null,
+    relocation: replicas.trainer > 0 && !isStopped(facts) ? (gpuModelRelocation(facts) ?? relocationOf(facts)) : null,
     request,
     queueStep: queueStep(facts, outcome),
     rescale: outcome === null && request === null ? advisedReplicas(facts) : null,

@@ -9,6 +9,7 @@ import { servingText } from '@thaw/results/serving.ts';
 import { activeTime } from './active-time.ts';
 import { conditionsOf } from './conditions.ts';
 import { activeTrainers, type CoordinatorProgress, type Facts, isKnownToRun, podsOf } from './facts.ts';
+import { gpuModelOf } from './gpu-model.ts';
 import type { Outcome } from './outcome.ts';
 import { isKeptPaused, pausedOf } from './pausing.ts';
 import { holdsTrainers } from './preprocessing.ts';
@@ -29,6 +30,7 @@ export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStat
   const serving = servingOf(facts);
   const state = stateOf(facts, outcome);
   const paused = pausedOf(facts);
+  const gpuModel = gpuModelOf(facts);
   const reason = outcome ? outcome.reason : waitingReason(conditions);
   return {
     conditions,
@@ -40,6 +42,7 @@ export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStat
     ...(outcome && { completionTime: before?.completionTime ?? new Date(now).toISOString() }),
     ...activeTime(before, isRunning && !outcome, now),
     trainers: trainersOf(facts, outcome !== null),
+    ...(gpuModel && { gpuModel }),
     ...(progress && { progress }),
     ...(paused && { paused }),
     ...(result && { result }),

@@ -4,15 +4,21 @@ import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/cluster/fine-t
 import type { Workload } from '../objects/workload.ts';
 import type { AdditionFacts, EarlyWorkloadFacts, Problem, QueueFacts, WorkloadFacts } from './facts.ts';
 
+interface EarlyWorkloads {
+  readonly preparation?: Workload | undefined;
+  /** Oldest first. */
+  readonly preprocessing?: readonly Workload[];
+}
+
 /** The job's Kueue state, or null if Kueue does not manage it. `additions` is sorted oldest first. */
 export function queueFacts(
   job: FineTuneJob,
   workload: Workload | undefined,
   additions: readonly Workload[] = [],
-  { preparation, preprocessing }: Partial<Record<'preparation' | 'preprocessing', Workload | undefined>> = {},
+  { preparation, preprocessing = [] }: EarlyWorkloads = {},
 ): QueueFacts | null {
   const name = queueOf(job);
-  if (name === null && !workload && additions.length === 0 && !preparation && !preprocessing) return null;
+  if (name === null && !workload && additions.length + preprocessing.length === 0 && !preparation) return null;
   return {
     name,
     workload: workload ? workloadFacts(job, workload) : null,
@@ -21,7 +27,12 @@ export function queueFacts(
       isElsewhere: isElsewhere(addition, workload),
     })),
     ...(preparation && { preparation: earlyFacts(job, preparation) }),
-    ...(preprocessing && { preprocessing: earlyFacts(job, preprocessing) }),
+    ...(preprocessing.length > 0 && {
+      preprocessing: preprocessing.map((one, index) => ({
+        ...earlyFacts(job, one),
+        isElsewhere: index > 0 && isElsewhere(one, preprocessing[0], 'preprocessor'),
+      })),
+    }),
   };
 }
 
@@ -38,9 +49,12 @@ function isInQueueOf(job: FineTuneJob, { spec }: Workload): boolean {
 }
 
 function workloadFacts(job: FineTuneJob, workload: Workload): WorkloadFacts {
+  const selector = workload.spec.podSets.find(isTrainerPodSet)?.template.spec.nodeSelector ?? {};
+  const allowsOtherGpus = Object.keys(job.status?.gpuModel?.flavorLabels ?? {}).some((key) => !(key in selector));
   return {
     ...commonFacts(workload),
-    matchesSpec: isInQueueOf(job, workload) && trainersOf(workload) === job.spec.trainers.replicas,
+    matchesSpec: isInQueueOf(job, workload) && trainersOf(workload) === job.spec.trainers.replicas && !allowsOtherGpus,
+    ...(allowsOtherGpus && { allowsOtherGpus }),
     canGrow: !isAssignedByCheck(workload),
   };
 }
@@ -60,22 +74,22 @@ function commonFacts(workload: Workload): Omit<AdditionFacts, 'isElsewhere'> {
   };
 }
 
-/** All trainers share one pod template, so they can use only the flavors assigned to the first Workload. */
-function isElsewhere(addition: Workload, first: Workload | undefined): boolean {
+/** All pods of a role share one pod template, so they can use only the flavors assigned to the first Workload. */
+function isElsewhere(addition: Workload, first: Workload | undefined, role = 'trainer'): boolean {
   if (!addition.status?.admission || !first?.status?.admission) return false;
   const [addedFlavors = {}, firstFlavors = {}] = [addition, first].map(
-    ({ status }) => status?.admission?.podSetAssignments.find(isTrainerPodSet)?.flavors,
+    ({ status }) => status?.admission?.podSetAssignments.find(({ name }) => name === role)?.flavors,
   );
   return (
     Object.entries(addedFlavors).some(([resource, flavor]) => firstFlavors[resource] !== flavor) ||
-    isAssignedByCheck(addition)
+    isAssignedByCheck(addition, role)
   );
 }
 
-/** Whether an admission check adds fields to the trainer pods, which ties them to this Workload's capacity. */
-function isAssignedByCheck({ status }: Workload): boolean {
+/** Whether an admission check adds fields to a role's pods, which ties them to this Workload's capacity. */
+function isAssignedByCheck({ status }: Workload, role = 'trainer'): boolean {
   const updates = status?.admissionChecks?.flatMap(({ podSetUpdates = [] }) => podSetUpdates) ?? [];
-  return updates.some((update) => isTrainerPodSet(update) && Object.keys(update).length > 1);
+  return updates.some((update) => update.name === role && Object.keys(update).length > 1);
 }
 
 function trainersOf({ spec }: Workload): number {

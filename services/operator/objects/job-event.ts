@@ -5,12 +5,12 @@ import { managerName } from '@thaw/cluster/names.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 
 /** Routine reasons, which produce no Event. */
-const routineReasons = ['Over', 'NotAsked', 'NotTraining', 'AsWanted', 'AllWell', 'Evaluating', 'Storing'];
+const routineReasons = ['Over', 'NotAsked', 'NotTraining', 'AsWanted', 'AllWell', 'Accepted', 'Evaluating', 'Storing'];
 
 /** Reasons that produce a Normal Event. All others produce a Warning. */
 const normalReasons = [
   ...['Starting', 'Preparing', 'Gathering', 'Training', 'Exporting', 'Trained', 'Testing', 'Chosen'],
-  ...['Suspending', 'Suspended', 'Paused', 'Cancelling', 'EarlierJobEnding', 'WaitingForQuota'],
+  ...['Suspending', 'Suspended', 'Paused', 'Cancelling', 'EarlierJobEnding', 'WaitingForQuota', 'WaitingForWorkspace'],
   ...['TrainersStarting', 'TrainersLeaving', 'Cancelled', 'NewCredentials', 'Scheduled'],
   ...['Preprocessing', 'MakingCopies', 'CopiesDone'],
 ];

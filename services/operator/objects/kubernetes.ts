@@ -58,12 +58,21 @@ export interface PodTemplate {
     readonly affinity?: {
       readonly nodeAffinity?: {
         readonly requiredDuringSchedulingIgnoredDuringExecution?: {
-          readonly nodeSelectorTerms: readonly { readonly matchFields?: readonly unknown[] }[];
+          readonly nodeSelectorTerms: readonly NodeSelectorTerm[];
         };
       };
     };
     readonly tolerations?: readonly unknown[];
   };
+}
+
+export interface NodeSelectorTerm {
+  readonly matchExpressions?: readonly {
+    readonly key: string;
+    readonly operator: string;
+    readonly values?: readonly string[];
+  }[];
+  readonly matchFields?: readonly unknown[];
 }
 
 export interface Pod extends KubernetesObject {

@@ -132,15 +132,15 @@ it('on GKE Autopilot, a trainer requests the estimated CPU and memory unless the
   assert.deepEqual([own.requests?.memory, own.limits?.memory], ['3Gi', '3Gi']);
 });
 
-it("the coordinator and broker, but not trainers, get Karpenter's do-not-disrupt annotation by default", () => {
+it("the coordinator, broker and trainers get Karpenter's do-not-disrupt annotation by default", () => {
   const key = 'karpenter.sh/do-not-disrupt';
   const marks = (job: ReturnType<typeof aJob>) =>
     [coordinatorObjects, brokerObjects, trainerObjects].map(
       (objectsOf) => Object(objectsOf(job, settingsWith()).at(-1)).spec.template.metadata.annotations?.[key],
     );
-  assert.deepEqual(marks(aJob()), ['true', 'true', undefined]);
+  assert.deepEqual(marks(aJob()), ['true', 'true', 'true']);
   const template = { metadata: { annotations: { [key]: 'false' } } };
-  assert.deepEqual(marks(aJob({ coordinator: { template } })), ['false', 'false', undefined]);
+  assert.deepEqual(marks(aJob({ coordinator: { template } })), ['false', 'false', 'true']);
 });
 
 it("a broker's PVC defaults to the 4 GiB minimum of Hyperdisk, with a configurable storage class", async () => {

@@ -107,7 +107,7 @@ it('pods run as a fixed user ID unless the podUsers setting is "cluster"', () =>
   assert.deepEqual([users('thaw'), users('cluster')], [Array(3).fill(65_532), Array(3).fill(undefined)]);
   assert.deepEqual(
     templates({}).map(({ metadata }) => metadata?.annotations?.['cluster-autoscaler.kubernetes.io/safe-to-evict']),
-    [undefined, undefined, 'true'],
+    [undefined, undefined, undefined],
   );
 });
 

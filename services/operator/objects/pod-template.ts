@@ -1,6 +1,7 @@
 // The pod template of every role: the restricted Pod Security Standard, no API token, a read-only root with writable
 // folders, and the user's fields for resources, nodes and the rest.
 
+import path from 'node:path';
 import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/cluster/names.ts';
 import {
@@ -10,6 +11,7 @@ import {
   restrictedContainer,
   restrictedPod,
 } from '@thaw/cluster/restricted-pod.ts';
+import { allocatableMemoryFile } from '@thaw/common/system/available-memory.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { overlaid } from './overlay.ts';
 import { labelsOf } from './owned.ts';
@@ -131,10 +133,17 @@ export const scratch: readonly Volume[] = [
 ];
 
 /**
- * Keeps Karpenter from moving a pod in order to consolidate nodes, which would idle all trainers until the pod's volume
- * has moved too. The Cluster Autoscaler already spares pods that have an emptyDir.
+ * Keeps Karpenter from moving a pod in order to consolidate nodes. The Cluster Autoscaler by default spares pods that have
+ * an emptyDir. Its own annotation, `safe-to-evict: 'false'`, would keep GKE Autopilot from adding spot nodes.
  */
 export const doNotDisrupt = { 'karpenter.sh/do-not-disrupt': 'true' } as const;
+
+/** Tells a container that has no memory limit how much of its node's memory all pods together may use. */
+export function allocatableMemory(containerName: PodRole): Volume {
+  const { dir, base } = path.posix.parse(allocatableMemoryFile);
+  const items = [{ path: base, resourceFieldRef: { containerName, resource: 'limits.memory' } }];
+  return { name: 'allocatable', mountPath: dir, isReadOnly: true, source: { downwardAPI: { items } } };
+}
 
 /** An environment variable whose value is in a Secret. */
 export function secretValue(name: string, secretName: string, key: string): EnvironmentVariable {

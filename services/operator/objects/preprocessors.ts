@@ -6,30 +6,41 @@ import { coresInQuantity } from '@thaw/common/text/byte-quantity.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { PreprocessingStatus__Output } from '@thaw/proto/gen/thaw/v1/PreprocessingStatus.ts';
 import { deployment } from './deployment.ts';
+import { withoutGpuTemplate } from './gpu-nodes.ts';
 import { jobContainer } from './job-container.ts';
 import type { Deployment, Quantities } from './kubernetes.ts';
-import { type EnvironmentVariable, scratch } from './pod-template.ts';
+import { overlaid } from './overlay.ts';
+import { allocatableMemory, type EnvironmentVariable, scratch } from './pod-template.ts';
 import type { Settings } from './settings.ts';
 import { mebibytes } from './trainer-size.ts';
-import { clientEnvironment, clientVolumes, safeToEvict } from './trainers.ts';
+import { clientEnvironment, clientVolumes } from './trainers.ts';
 
 /** The default requests of one pod, as the coordinator reports them. */
-export type PreprocessorNeeds = Pick<PreprocessingStatus__Output, 'cores' | 'memoryBytes' | 'scratchBytes'>;
+export interface PreprocessorNeeds extends Pick<PreprocessingStatus__Output, 'cores' | 'memoryBytes'> {
+  /** Null to request no disk. */
+  readonly scratchBytes: number | null;
+}
 
 /** A pod needs up to 10 s to upload the copies that it has finished. */
 const graceSeconds = 15;
+/** Lets the Cluster Autoscaler remove a pod's node although the pod has an emptyDir. */
+const safeToEvict = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' } as const;
 
+/** GKE Autopilot gives GPU nodes only to pods that request a GPU, and rejects an affinity for most labels. */
 export function preprocessorDeployment(
   job: FineTuneJob,
   { image, podUsers }: Settings,
   needs: PreprocessorNeeds,
+  { isAutopilot = false } = {},
 ): Deployment {
+  const fields = job.spec.preprocessing ?? {};
+  const template = overlaid(fields.template ?? {}, isAutopilot ? {} : withoutGpuTemplate(fields)) as Fields;
   const { cores, requests } = sizeOf(job, needs);
   const env: readonly EnvironmentVariable[] = [
     ...clientEnvironment(job),
     { name: 'THAW_PREPROCESSOR_CORES', value: String(cores) },
   ];
-  const volumes = [...scratch, ...clientVolumes(job)];
+  const volumes = [...scratch, ...clientVolumes(job), allocatableMemory('preprocessor')];
   return deployment(
     job,
     {
@@ -45,7 +56,7 @@ export function preprocessorDeployment(
       annotations: safeToEvict,
       inherited: bucketAccess(job, new Set([...env, ...volumes].map(({ name }) => name))),
     },
-    job.spec.preprocessing,
+    { ...fields, template },
   );
 }
 
@@ -59,7 +70,7 @@ function sizeOf({ spec }: FineTuneJob, needs: PreprocessorNeeds): { cores: numbe
   const estimates = {
     cpu: cores,
     memory: mebibytes(scale * needs.memoryBytes),
-    'ephemeral-storage': mebibytes(scale * needs.scratchBytes),
+    ...(needs.scratchBytes !== null && { 'ephemeral-storage': mebibytes(scale * needs.scratchBytes) }),
   };
   // Kubernetes takes a limit without a request as the request too.
   const open = Object.entries(estimates).filter(([name]) => (requests[name] ?? limits[name]) === undefined);

@@ -86,7 +86,7 @@ export function resizedTemplate(
   const { gpus, threads, cache } = job.spec.trainers;
   const admitted = deployment.spec.template?.spec.containers.find(({ name }) => name === 'trainer');
   const own = jobContainer('trainer', job.spec.trainers);
-  const isAutopilot = Object.keys(deployment.metadata.annotations ?? {}).some((key) => key.startsWith(autopilotPrefix));
+  const isAutopilot = isOnAutopilot(deployment);
   const kept = isAutopilot ? own : admitted;
   // Autopilot provides a node that fits, and may enforce the requests as limits.
   const cores = isAutopilot ? needs.processors : Math.min(needs.processors, Math.max(threads, podCoresMax));
@@ -115,7 +115,9 @@ export function resizedTemplate(
 }
 
 /** Autopilot annotates a Deployment when it writes its default resources, such as 1 GiB of disk, into the template. */
-const autopilotPrefix = 'autopilot.gke.io/';
+export function isOnAutopilot({ metadata }: Deployment): boolean {
+  return Object.keys(metadata.annotations ?? {}).some((key) => key.startsWith('autopilot.gke.io/'));
+}
 
 /** The disk space that is fixed for the container, in bytes. Undefined if the operator can choose it. */
 function diskCapacity(own: Container, admitted: Container | undefined, isAutopilot: boolean): number | undefined {

@@ -15,6 +15,8 @@ import { deployment } from './deployment.ts';
 import type { Deployment } from './kubernetes.ts';
 import { selectorOf } from './owned.ts';
 import {
+  allocatableMemory,
+  doNotDisrupt,
   type EnvironmentVariable,
   type PodParts,
   scratch,
@@ -38,9 +40,6 @@ const sidecarBypass = {
   'traffic.sidecar.istio.io/excludeOutboundPorts': `${ports.blobs},${ports.gradients}`,
 };
 
-/** Lets the Cluster Autoscaler remove a pod's node although the pod has an emptyDir. */
-export const safeToEvict = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' } as const;
-
 export function trainerObjects(
   job: FineTuneJob,
   { trainerImage, workspaceAccess, podUsers }: Settings,
@@ -62,7 +61,7 @@ export function trainerObjects(
         { name: 'tls-gradients', containerPort: ports.gradients },
         { name: 'metrics', containerPort: ports.metrics },
       ],
-      volumes: [...scratch, ...clientVolumes(job), ...shared],
+      volumes: [...scratch, ...clientVolumes(job), allocatableMemory('trainer'), ...shared],
       resources: size.resources,
       // Only a member that trains is ready, not one that loads, waits or was released.
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
@@ -70,7 +69,7 @@ export function trainerObjects(
       ...(shared.length > 0 && { labels: workspaceLabel(claimOf(job)) }),
       ...packing(job),
       ...(isOnOneNode && { affinity: workspaceAffinity(claimOf(job)) }),
-      annotations: { ...safeToEvict, ...sidecarBypass },
+      annotations: { ...doNotDisrupt, ...sidecarBypass },
     },
     { ...job.spec.trainers, tolerations: gpus > 0 ? [...gpuTolerations, ...tolerations] : tolerations },
   );

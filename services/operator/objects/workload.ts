@@ -5,7 +5,9 @@ import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/cluster/fine-t
 import { baseName, kueueLabels, labels, managerName, type PodRole } from '@thaw/cluster/names.ts';
 import { brokerObjects } from './broker.ts';
 import { coordinatorObjects } from './coordinator.ts';
+import { gpuModelTemplate } from './gpu-nodes.ts';
 import type { Deployment, KubernetesObject, ObjectCondition, PodTemplate } from './kubernetes.ts';
+import { overlaid } from './overlay.ts';
 import { ownerOf } from './owned.ts';
 import { type PreprocessorNeeds, preprocessorDeployment } from './preprocessors.ts';
 import type { Settings } from './settings.ts';
@@ -96,8 +98,10 @@ function podSetsOf(job: FineTuneJob, settings: Settings): readonly PodSet[] {
     .filter((object): object is Deployment => object.kind === 'Deployment')
     .map(({ metadata, spec }) => {
       const role = metadata.labels?.[labels.role] as PodRole;
-      const count = role === 'trainer' ? job.spec.trainers.replicas : 1;
-      return { name: role, count, template: spec.template as PodTemplate };
+      if (role !== 'trainer') return { name: role, count: 1, template: spec.template as PodTemplate };
+      const onFlavors = overlaid(spec.template, { spec: { nodeSelector: job.status?.gpuModel?.flavorLabels ?? {} } });
+      const template = overlaid(onFlavors, gpuModelTemplate(job, spec.template) ?? {}) as PodTemplate;
+      return { name: role, count: job.spec.trainers.replicas, template };
     });
 }
 
@@ -114,17 +118,26 @@ export function preparationOf(job: FineTuneJob, main: Workload): Workload {
   return { ...main, metadata: { ...main.metadata, name: earlyName(job, 'prepare') }, spec: { ...main.spec, podSets } };
 }
 
-/** Builds the Workload of the preprocessing pods. Any number of them is useful, so Kueue may admit a part. */
+interface PreprocessingRequest {
+  readonly name: string;
+  readonly settings: Settings;
+  readonly wanted: PreprocessorNeeds & { readonly podsWanted: number };
+}
+
+/**
+ * Builds a Workload for preprocessing pods. Any number of them is useful, so Kueue may admit a part. As with trainers, it
+ * omits the estimated disk request: Kueue admits no resource that the queue does not cover, and few queues cover disks.
+ */
 export function preprocessingOf(
   job: FineTuneJob,
   main: Workload,
-  { settings, wanted }: { readonly settings: Settings; readonly wanted: PreprocessorNeeds & { podsWanted: number } },
+  { name, settings, wanted }: PreprocessingRequest,
 ): Workload {
-  const template = preprocessorDeployment(job, settings, wanted).spec.template as PodTemplate;
+  const template = preprocessorDeployment(job, settings, { ...wanted, scratchBytes: null }).spec
+    .template as PodTemplate;
   const count = wanted.podsWanted;
   const podSets = [{ name: 'preprocessor', count, ...(count > 1 && { minCount: 1 }), template }];
-  const metadata = { ...main.metadata, name: earlyName(job, 'preprocess') };
-  return { ...main, metadata, spec: { ...main.spec, podSets } };
+  return { ...main, metadata: { ...main.metadata, name }, spec: { ...main.spec, podSets } };
 }
 
 /** Restricts a role to nodes with these labels, which makes Kueue assign the flavors that have them. */

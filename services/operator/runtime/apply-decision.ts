@@ -5,6 +5,7 @@ import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import { type PodRole, requiredRoles, roleName } from '@thaw/cluster/names.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { isFields } from '@thaw/common/text/parsed-fields.ts';
 import { jobKind } from '@thaw/job/schema/job.ts';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import type { Mirror } from '../adapters/mirror.ts';
@@ -13,10 +14,10 @@ import type { Facts } from '../core/facts.ts';
 import { noFaultyNodes, type Relocation } from '../core/faulty-nodes.ts';
 import type { Decision } from '../core/reconcile.ts';
 import { overridesTemplate } from '../objects/coordinator.ts';
+import { gpuModelTemplate } from '../objects/gpu-nodes.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 import { excludingTemplate, faultyNodesMetadata } from '../objects/node-exclusion.ts';
 import type { OperatorKey } from '../objects/operator-key.ts';
-import { overlaid } from '../objects/overlay.ts';
 import type { Settings } from '../objects/settings.ts';
 import { resizedTemplate } from '../objects/trainer-size.ts';
 import type { CoordinatorLinks } from './coordinator-links.ts';
@@ -84,7 +85,7 @@ export async function applyDecision(facts: Facts, decision: Decision, dependenci
   if (decision.isDone && existing.size > 0) await removeObjects(api, job);
 }
 
-/** Patches for a role's template while it has no pods: trainer resources, coordinator overrides and Kueue placement. */
+/** Patches for a role's template while it has no pods: trainer resources and GPU model, coordinator overrides, Kueue placement. */
 async function templateOf(
   { job, coordinator }: Facts,
   role: PodRole,
@@ -97,11 +98,16 @@ async function templateOf(
       ? resizedTemplate(roleDeployment, job, needs, (await settings()).trainerDiskBytesMax)
       : null;
   const overrides = role === 'coordinator' ? overridesTemplate(job, roleDeployment) : null;
+  const gpuModel = role === 'trainer' ? gpuModelTemplate(job, roleDeployment?.spec.template) : null;
   const template = await workloads.template(job, role, roleDeployment);
-  return [template, resized, overrides].reduce<unknown>(
-    (all, one) => (all && one ? overlaid(all, one) : (all ?? one)),
-    null,
-  );
+  return [template, resized, overrides, gpuModel].reduce<unknown>(joinedPatches, null);
+}
+
+/** Unlike overlaid(), keeps the nulls with which a patch removes fields. The patches have no list in common. */
+function joinedPatches(first: unknown, second: unknown): unknown {
+  if (!isFields(first) || !isFields(second)) return second ?? first ?? null;
+  const keys = Object.keys({ ...first, ...second });
+  return Object.fromEntries(keys.map((key) => [key, joinedPatches(first[key], second[key])]));
 }
 
 /**
@@ -109,11 +115,11 @@ async function templateOf(
  * so the next reconciliation repeats an interrupted relocation. Throws ApiRefusal.
  */
 async function relocateTrainers(
-  { metadata }: FineTuneJob,
-  { nodes, pods }: Relocation,
+  job: FineTuneJob,
+  { nodes, pods, replicaSets = [] }: Relocation,
   { api, deployments }: { readonly api: KubernetesApi; readonly deployments: Mirror<Deployment> },
 ): Promise<void> {
-  const [namespace, name] = [metadata.namespace, roleName(metadata, 'trainer')];
+  const [namespace, name] = [job.metadata.namespace, roleName(job.metadata, 'trainer')];
   const deployment = deployments.objects.get(`${namespace}/${name}`);
   // A template with a node name bypasses the scheduler, and that node would reject every new pod.
   if (!deployment || deployment.spec.template?.spec.nodeName) return;
@@ -122,10 +128,10 @@ async function relocateTrainers(
   if (!deployment.spec.paused) return patchDeployment({ spec: { paused: true } });
   // Until the Deployment's controller has seen the pause, it would replace a changed ReplicaSet.
   if (deployment.status?.observedGeneration !== deployment.metadata.generation) return;
-  const template = excludingTemplate(deployment, nodes);
-  for (const owner of new Set(pods.flatMap(({ replicaSet }) => replicaSet ?? [])))
+  const template = excludingTemplate(deployment, nodes, job);
+  for (const owner of new Set([...replicaSets, ...pods.flatMap(({ replicaSet }) => replicaSet ?? [])]))
     await api.patch(pathOf('ReplicaSet', namespace, owner), { spec: { template } });
-  await patchDeployment({ metadata: faultyNodesMetadata(nodes) });
+  await patchDeployment({ metadata: faultyNodesMetadata(nodes, job) });
   for (const pod of pods) {
     // A container that is just restarting misses SIGTERM. It would rejoin, and displace its replacement.
     const mayHoldState = 'isReady' in pod && pod.isReady;

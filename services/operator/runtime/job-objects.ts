@@ -13,6 +13,7 @@ import { policyObjects, preprocessorPolicies } from '../objects/policies.ts';
 import { type PreprocessorNeeds, preprocessorDeployment } from '../objects/preprocessors.ts';
 import { withPullSecrets } from '../objects/pull-secrets.ts';
 import type { Settings } from '../objects/settings.ts';
+import { isOnAutopilot } from '../objects/trainer-size.ts';
 import { trainerObjects } from '../objects/trainers.ts';
 import { workspaceObjects } from '../objects/workspace.ts';
 
@@ -52,7 +53,8 @@ export async function makePreprocessors(
   const { containers = [], imagePullSecrets = [] } = coordinator.spec.template?.spec ?? {};
   const image = containers.find(({ name }) => name === 'coordinator')?.image ?? settings.image;
   const same = { ...settings, image, imagePullSecrets: imagePullSecrets.map(({ name }) => name) };
-  for (const object of [...preprocessorPolicies(job), preprocessorDeployment(job, same, needs)])
+  const pods = preprocessorDeployment(job, same, needs, { isAutopilot: isOnAutopilot(coordinator) });
+  for (const object of [...preprocessorPolicies(job), pods])
     await api.create(withFingerprint(withPullSecrets(object, same), key));
 }
 

@@ -25,6 +25,7 @@ import type { Settings } from '../objects/settings.ts';
 import type { Workload } from '../objects/workload.ts';
 import { applyDecision } from './apply-decision.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
+import { findGpuModel } from './find-gpu-model.ts';
 import { preprocessingSetup } from './preprocessing.ts';
 import { refusedJobs } from './refused-jobs.ts';
 import { repeatJob } from './repeats.ts';
@@ -171,11 +172,12 @@ export function runOperator(options: OperatorOptions): Operator {
       (one) => isOfEarlierJob(one) && one.spec.replicas,
     );
     const isForeign = taken.isForeign(job);
+    const ownPods = partitionByLiveness(ownedBy(pods, job), now);
     return {
       job,
       deployments: factsByRole,
       isForeign,
-      ...partitionByLiveness(ownedBy(pods, job), now),
+      ...ownPods,
       earlier:
         earlierPods.length > 0
           ? earlierPods.map(({ name }) => name)
@@ -183,6 +185,7 @@ export function runOperator(options: OperatorOptions): Operator {
       coordinator: await links.facts(job, !isForeign && (factsByRole.get('coordinator')?.replicas ?? 0) > 0),
       queue: await workloads.facts(job),
       refusals: preprocessing.refusals(job),
+      foundGpuModel: await findGpuModel({ job, pods: ownPods.pods }, { api, workloads }),
       now,
     };
   };

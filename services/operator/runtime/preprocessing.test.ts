@@ -8,7 +8,7 @@ import { ApiRefusal } from '../adapters/kubernetes-api.ts';
 import type { Pod } from '../objects/kubernetes.ts';
 import type { Workload } from '../objects/workload.ts';
 import { scriptedCoordinator, someKey } from '../testing/scripted-coordinator.ts';
-import { aCluster, settings } from '../testing/small-cluster.ts';
+import { aCluster, aPod, settings } from '../testing/small-cluster.ts';
 import { whileCopying } from '../testing/some-facts.ts';
 import { makeObjects } from './job-objects.ts';
 
@@ -47,6 +47,7 @@ it("preprocessing pods run the job's own image before its trainers, and are remo
     (api.tried as Pod[]).map(({ kind, spec }) => [kind, spec?.containers?.[0]?.resources?.requests?.memory]),
     [['Pod', '133Mi']],
   );
+  assert.equal(api.tried[0]?.metadata.ownerReferences?.[0]?.uid, job.metadata.uid);
   coordinator.report(done);
   await untilPreprocessors(0);
   await untilReplicas(1, 1, 2);
@@ -73,7 +74,7 @@ it('rejected preprocessing pods and trainers are reported and retried, and the j
   api.refuses = () => null;
   await pass(1000);
   await untilPreprocessors(3);
-  await api.until(() => reasonOf('TrainersBlocked') === undefined && reasonOf('Preprocessing') === 'MakingCopies');
+  await api.until(() => reasonOf('TrainersBlocked') === 'Accepted' && reasonOf('Preprocessing') === 'MakingCopies');
 });
 
 it('an operator that may not create pods skips the dry run', async (context) => {
@@ -113,6 +114,13 @@ it('a queued job requests the quota of its trainers only when they are due', asy
   assert.equal((await admit('-preprocess', 'spot', 2)).spec.podSets[0]?.minCount, 1);
   await untilPreprocessors(2);
   assert.deepEqual(requested(), ['1 broker,1 coordinator', '3 preprocessor']);
+  const resources = workloads()[1]?.spec.podSets[0]?.template.spec.containers[0]?.resources;
+  assert.deepEqual(Object.keys(resources?.requests ?? {}), ['cpu', 'memory']);
+  api.put(aPod(job, 'preprocessor'));
+  const [more] = (await admit('-preprocess-2', 'spot')).spec.podSets;
+  assert.deepEqual([more?.count, more?.template.spec.nodeSelector?.pool], [1, 'spot']);
+  await untilPreprocessors(3);
+  api.delete(aPod(job, 'preprocessor'));
   coordinator.report(done);
   const main = await admit('', 'a100');
   await untilReplicas(1, 1, 2);

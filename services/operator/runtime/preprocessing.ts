@@ -45,17 +45,24 @@ interface Attempt {
   readonly refusal: Problem | null;
   /** Monotonic time before which the request is not repeated. */
   readonly dueAt: number;
+  readonly hasPassed?: boolean;
 }
 
 export function preprocessingSetup(options: PreprocessingOptions): Preprocessing {
   const { api, settings, key, clock, log, deployments } = options;
   const attempts = { trainer: new Map<string, Attempt>(), preprocessor: new Map<string, Attempt>() };
-  const last = (role: keyof Refusals, job: FineTuneJob): Attempt | undefined => {
+  const last = (role: keyof typeof attempts, job: FineTuneJob): Attempt | undefined => {
     const attempt = attempts[role].get(keyOf(job));
     return attempt?.uid === job.metadata.uid ? attempt : undefined;
   };
-  const isDue = (role: keyof Refusals, job: FineTuneJob): boolean => clock.monotonic() >= (last(role, job)?.dueAt ?? 0);
-  const record = (role: keyof Refusals, job: FineTuneJob, refusal: Problem | null, waitMilliseconds: number): void =>
+  const isDue = (role: keyof typeof attempts, job: FineTuneJob): boolean =>
+    clock.monotonic() >= (last(role, job)?.dueAt ?? 0);
+  const record = (
+    role: keyof typeof attempts,
+    job: FineTuneJob,
+    refusal: Problem | null,
+    waitMilliseconds: number,
+  ): void =>
     void attempts[role].set(keyOf(job), {
       uid: job.metadata.uid,
       refusal,
@@ -68,6 +75,7 @@ export function preprocessingSetup(options: PreprocessingOptions): Preprocessing
     refusals: (job) => ({
       trainer: last('trainer', job)?.refusal ?? null,
       preprocessor: last('preprocessor', job)?.refusal ?? null,
+      acceptsTrainer: last('trainer', job)?.hasPassed === true,
     }),
     async checkTrainers({ job, coordinator }) {
       const [trainers, needs] = [deploymentOf(job, 'trainer'), coordinator.reported?.trainerNeeds];
@@ -75,7 +83,8 @@ export function preprocessingSetup(options: PreprocessingOptions): Preprocessing
       const resized = needs ? resizedTemplate(trainers, job, needs, (await settings()).trainerDiskBytesMax) : {};
       try {
         await api.dryRun(podOf(trainers, resized));
-        record('trainer', job, null, Number.POSITIVE_INFINITY);
+        const passed = { uid: job.metadata.uid, refusal: null, dueAt: Number.POSITIVE_INFINITY, hasPassed: true };
+        attempts.trainer.set(keyOf(job), passed);
       } catch (thrown) {
         // A namespace's operator can be newer than the cluster's roles.
         const lacksPermission = thrown instanceof ApiRefusal && thrown.message.includes('cannot create resource');
@@ -102,10 +111,14 @@ export function preprocessingSetup(options: PreprocessingOptions): Preprocessing
   };
 }
 
-/** The pod that the Deployment would create after this patch of its template. */
-function podOf({ metadata: { name, namespace }, spec }: Deployment, patch: object): KubernetesObject {
+/** The pod that the Deployment would create after this patch of its template. Some policies reject a pod without an owner. */
+function podOf(
+  { metadata: { name, namespace, ownerReferences = [] }, spec }: Deployment,
+  patch: object,
+): KubernetesObject {
   const template = overlaid(spec.template, patch) as PodTemplate;
-  return { ...template, apiVersion: 'v1', kind: 'Pod', metadata: { ...template.metadata, name, namespace } };
+  const metadata = { ...template.metadata, name, namespace, ownerReferences };
+  return { ...template, apiVersion: 'v1', kind: 'Pod', metadata };
 }
 
 function isRejection(thrown: unknown): thrown is ApiRefusal {

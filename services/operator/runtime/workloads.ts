@@ -37,6 +37,8 @@ export interface Workloads {
   carryOut(job: FineTuneJob, step: QueueStep): Promise<void>;
   /** The placement patch for the pod template of `current`, the role's Deployment. Null without a Kueue admission. */
   template(job: FineTuneJob, role: PodRole, current: Deployment | undefined): Promise<object | null>;
+  /** The node labels of the flavors that the job's trainers are admitted to. */
+  trainerNodeLabels(job: FineTuneJob): Promise<Readonly<Record<string, string>>>;
 }
 
 export interface WorkloadsOptions {
@@ -65,10 +67,14 @@ export function kueueWorkloads({ api, settings, onlyNamespace, clock, watch }: W
     const found = name === null ? null : await api.get<{ value: number }>(pathOf('WorkloadPriorityClass', null, name));
     return workloadOf(job, await settings(), found?.value ?? null);
   };
-  const makeEarly = async (job: FineTuneJob, step: EarlyStep): Promise<Workload> =>
-    step.kind === 'prepare'
-      ? preparationOf(job, await make(job))
-      : preprocessingOf(job, await make(job), { settings: await settings(), wanted: step.wanted });
+  const makeEarly = async ({ mirror: known, job }: StepContext, step: EarlyStep): Promise<Workload> => {
+    if (step.kind === 'prepare') return preparationOf(job, await make(job));
+    const earlier = preprocessingFor(known, job);
+    const [first, base] = [earlier[0], earlyName(job, 'preprocess')];
+    const name = first ? `${base}-${Math.max(1, ...earlier.slice(1).map(numberOf)) + 1}` : base;
+    const made = preprocessingOf(job, await make(job), { name, settings: await settings(), wanted: step.wanted });
+    return first ? pinned(made, 'preprocessor', await readNodeLabels(api, first, 'preprocessor')) : made;
+  };
 
   return {
     async facts(job) {
@@ -76,7 +82,7 @@ export function kueueWorkloads({ api, settings, onlyNamespace, clock, watch }: W
       const found = await find();
       await found?.filled;
       if (!found) return null;
-      const [preparation, preprocessing] = [workloadFor(found, job, 'prepare'), workloadFor(found, job, 'preprocess')];
+      const [preparation, preprocessing] = [workloadFor(found, job, 'prepare'), preprocessingFor(found, job)];
       return queueFacts(job, workloadFor(found, job), additionsFor(found, job), { preparation, preprocessing });
     },
     async carryOut(job, step) {
@@ -84,12 +90,16 @@ export function kueueWorkloads({ api, settings, onlyNamespace, clock, watch }: W
       const context = { api, mirror, job, now: new Date(clock.wall()) };
       if (typeof step === 'string') return changeWorkload(context, step, make);
       if (step.kind !== 'prepare' && step.kind !== 'preprocess') return changeQuota(context, step);
-      await api.create(await makeEarly(job, step));
+      await api.create(await makeEarly(context, step));
     },
     async template(job, role, current) {
       const workload = mirror && workloadOfRole(mirror, job, role);
       if (!workload?.status?.admission || queueOf(job) === null) return null;
       return assignedTemplate(workload, { role, flavors: await readFlavors(api, workload, role), current });
+    },
+    async trainerNodeLabels(job) {
+      const workload = mirror && workloadFor(mirror, job);
+      return workload ? readNodeLabels(api, workload, 'trainer') : {};
     },
   };
 }
@@ -185,17 +195,27 @@ function workloadFor(mirror: Mirror<Workload>, job: FineTuneJob, kind?: EarlyKin
 
 /** The Workload on whose quota a role's pods start. */
 function workloadOfRole(mirror: Mirror<Workload>, job: FineTuneJob, role: PodRole): Workload | undefined {
-  if (role === 'preprocessor') return workloadFor(mirror, job, 'preprocess');
+  if (role === 'preprocessor') return preprocessingFor(mirror, job)[0];
   const preparation = role === 'trainer' ? undefined : workloadFor(mirror, job, 'prepare');
   return preparation?.status?.admission ? preparation : workloadFor(mirror, job);
 }
 
 /** The additions of a job, oldest first. */
 function additionsFor(mirror: Mirror<Workload>, job: FineTuneJob): readonly Workload[] {
+  return numbered(mirror, job, additionPrefix(job));
+}
+
+/** The Workloads of a job's preprocessing pods, oldest first. */
+function preprocessingFor(mirror: Mirror<Workload>, job: FineTuneJob): readonly Workload[] {
+  const first = workloadFor(mirror, job, 'preprocess');
+  return [...(first ? [first] : []), ...numbered(mirror, job, `${earlyName(job, 'preprocess')}-`)];
+}
+
+function numbered(mirror: Mirror<Workload>, job: FineTuneJob, prefix: string): readonly Workload[] {
   const { namespace, uid } = job.metadata;
   return [...mirror.objects.values()]
     .filter(({ metadata }) => metadata.namespace === namespace && metadata.labels?.[labels.uid] === uid)
-    .filter(({ metadata }) => metadata.name.startsWith(additionPrefix(job)) && !metadata.deletionTimestamp)
+    .filter(({ metadata }) => metadata.name.startsWith(prefix) && !metadata.deletionTimestamp)
     .sort((one, other) => numberOf(one) - numberOf(other));
 }
 

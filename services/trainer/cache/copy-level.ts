@@ -4,13 +4,13 @@
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { usableCpuCores } from '@thaw/common/system/cpu-cores.ts';
+import { copyLevel } from '@thaw/job/copy-level.ts';
 import { areTiny, clipsPerCore, meanFileBytes } from '@thaw/tasks/modalities/loader-layout.ts';
 import type { SampleCopies } from '@thaw/tasks/modalities/modality.ts';
 import { type CacheFiller, cacheFiller } from './cache-filler.ts';
 import type { FeatureSourceOptions } from './feature-options.ts';
 import { type CachedInput, cachedInput, followingMax, rowsOfBlock } from './input-level.ts';
 import { copyRef, copyRefs, type Level, type SampleRef } from './level.ts';
-import { inputKey } from './prefix-key.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { PackTier } from './tiers/pack-tier.ts';
 
@@ -42,7 +42,7 @@ function cpuCopiesAhead(rowBytes: number, { context }: CopyOptions): number {
 }
 
 export function cachedCopies({ key, rowBytes }: Pick<SampleCopies, 'key' | 'rowBytes'>, options: CopyOptions): Copies {
-  const level: Level = { key: inputKey(key), name: 'copies', rowBytes, isCopy: true };
+  const level: Level = { ...copyLevel({ key, rowBytes }), isCopy: true };
   const rows = cachedInput({ ...options, level });
   const discover = async (refs: readonly SampleRef[]): Promise<void> => {
     for (const tier of options.store.tiers) await options.wait(verifyWriters(tier, level, refs, options));

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { plainSampleKey } from '@thaw/common/features/pack.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { embeddingCache } from './embedding-cache.ts';
-import { plainSampleKey } from './sample-key.ts';
 
 const level = { key: 'a'.repeat(64), name: 'pooled', rowBytes: 8 };
 const [one, other, third] = ['1', '2', '3'].map((content) => plainSampleKey(content)) as [string, string, string];

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { canonicalJson, digestOf } from '@thaw/common/data/digest.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
-import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
+import { plainSampleKey, sampleKeyBytes } from '@thaw/common/features/pack.ts';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { addComputed, noFeatureCounts, samplesComputed, takeCounts } from './feature-counts.ts';
 import { copyRef, refKey, type SampleRef } from './level.ts';
 import { diskBudget } from './open-store.ts';
 import { inputKey, prefixKey, weightDigests } from './prefix-key.ts';
-import { plainSampleKey, sampleKeys } from './sample-key.ts';
+import { sampleKeys } from './sample-key.ts';
 
 const set = (contents: readonly (string | undefined)[], extra: object = {}) => {
   return { ids: contents.map((_, i) => `${i}.png`), paths: [], labels: [], byteLengths: [], contents, ...extra };

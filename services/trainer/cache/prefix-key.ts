@@ -55,9 +55,9 @@ function exportedName(path: string): string {
   return path.startsWith('backbone/') ? `backbone/${kerasName(path)}` : path;
 }
 
-/** The key of samples before they enter a model. Compact copies are the same on every CPU, and have no `engine`. */
-export function inputKey(reader: string, engine?: Pick<EngineClass, 'cpuFeatures'>): string {
-  return hexDigest({ numericsVersion, reader, ...(engine && { cpuFeatures: engine.cpuFeatures }) });
+/** The key of samples before they enter a model. */
+export function inputKey(reader: string, { cpuFeatures }: Pick<EngineClass, 'cpuFeatures'>): string {
+  return hexDigest({ numericsVersion, reader, cpuFeatures });
 }
 
 /** Digests of weights by name. */

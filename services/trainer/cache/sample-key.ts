@@ -1,9 +1,7 @@
 // Content-addressed sample keys. Runs, jobs and trainers share cached rows, and a modified file is a cache miss.
 
-import { createHash } from 'node:crypto';
-import { canonicalJson } from '@thaw/common/data/digest.ts';
-import { columnsOf, type DataManifest, identityOf, type TimeRange, timeRangeOf } from '@thaw/common/data/manifest.ts';
-import { sampleKeyBytes } from '@thaw/common/features/pack.ts';
+import { columnsOf, type DataManifest, identityOf, timeRangeOf } from '@thaw/common/data/manifest.ts';
+import { sampleKeyOf } from '@thaw/common/features/pack.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { isCopyRef, refKey, type SampleRef, takesAugmentation, usesCopy } from './level.ts';
 
@@ -37,17 +35,8 @@ export function sampleKeys(
     const { framing } = ref;
     const augmentation = isAugmented ? { augment, seed, view: ref.view, id: columns.ids.at(ref.index) } : null;
     const copy = copyKey && usesCopy(ref) && !isCopyRef(ref) && { copyKey };
-    const key = keyOf([content, augmentation, ...[timeRange, framing && { framing }, copy].filter(Boolean)]);
+    const key = sampleKeyOf([content, augmentation, ...[timeRange, framing && { framing }, copy].filter(Boolean)]);
     keyCache.set(name, key);
     return key;
   };
-}
-
-/** The key of an unaugmented sample. `content` is the digest of its bytes, as listed in manifests. */
-export function plainSampleKey(content: string, timeRange?: TimeRange): string {
-  return keyOf([content, null, ...(timeRange ? [timeRange] : [])]);
-}
-
-function keyOf(facts: readonly unknown[]): string {
-  return createHash('sha256').update(canonicalJson(facts)).digest().toString('hex', 0, sampleKeyBytes);
 }

@@ -22,7 +22,7 @@ import { jobName, prepareTrial, say, type Trial, waitSeconds } from './preproces
 
 const [videos = assert.fail('expected a folder of videos'), ...named] = process.argv.slice(2);
 // All pods share the node's few CPUs.
-const requests = { cpu: '100m', memory: '256Mi', 'ephemeral-storage': '200Mi' };
+const requests = { cpu: '100m', memory: '256Mi' };
 
 function jobWith(preprocessing: object = {}, metadata: object = {}) {
   const spec = {
@@ -124,7 +124,7 @@ const queue = 'preprocessing';
 const kueue = { apiVersion: 'kueue.x-k8s.io/v1beta2', metadata: { name: queue } };
 
 function setQuota(cpu: string): Promise<string> {
-  const quota = Object.entries({ cpu, memory: '16Gi', 'ephemeral-storage': '16Gi' });
+  const quota = Object.entries({ cpu, memory: '16Gi' });
   const flavors = [{ name: queue, resources: quota.map(([name, nominalQuota]) => ({ name, nominalQuota })) }];
   const resourceGroups = [{ coveredResources: quota.map(([name]) => name), flavors }];
   return apply({ ...kueue, kind: 'ClusterQueue', spec: { namespaceSelector: {}, resourceGroups } }, 'default');
@@ -138,7 +138,7 @@ async function waitInQueue(trial: Trial): Promise<void> {
   await apply({ ...kueue, kind: 'LocalQueue', spec: { clusterQueue: queue } }, trial.namespace);
   await trial.apply();
   await trial.untilCopies(0.25 * samples);
-  assert.equal(await workloads(), 'broker coordinator preprocessor');
+  assert.equal(await workloads(), 'broker coordinator preprocessor preprocessor');
   const pods = await podsOf(trial.namespace, `${labels.role}=preprocessor`);
   assert.equal(pods.length, 2, 'Kueue admits two of the three pods');
   await until('the trainers', waitSeconds, async () => trial.podsSeen('trainer')[0]);

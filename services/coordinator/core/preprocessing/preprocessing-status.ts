@@ -15,7 +15,7 @@ export function withPreprocessing(status: JobStatus__Output, state: Preprocessin
     holdsTrainers,
     samplesDone: done,
     samples,
-    fallback: end?.fallback ?? '',
+    fallback: end?.fallback ?? state.stall,
     cores,
     memoryBytes,
     scratchBytes,

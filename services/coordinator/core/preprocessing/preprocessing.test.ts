@@ -38,7 +38,7 @@ interface SimulatedPod {
   readonly flags?: object;
 }
 
-const gathering = { phase: 'Gathering', cursor: { step: 0 }, members: [], wanted: 1 };
+const gathering = { phase: 'Gathering', members: [], wanted: 1 };
 
 /** Simulates pods that report every second. */
 class Job {
@@ -94,6 +94,7 @@ class Job {
 
 const aReport = (fields: object) => ({ cores: 3, ...fields }) as PreprocessingReport__Output;
 const isReleased = ({ holdsTrainers }: Preprocessing) => !holdsTrainers;
+const fallbackOf = ({ end, stall }: Preprocessing) => end?.fallback ?? stall;
 const hasEnded = ({ end }: Preprocessing) => end !== null;
 
 describe('preprocessing', () => {
@@ -158,14 +159,31 @@ describe('preprocessing', () => {
     it(`leaves the copies to the trainers if ${when}`, () => {
       const job = new Job();
       arrange(job);
-      assert.match(job.until(isReleased).end?.fallback ?? '', reason);
+      assert.match(fallbackOf(job.until(isReleased)), reason);
       assert.equal(job.now, seconds);
     });
   }
 
+  it('lets pods that start after the time limit make the remaining copies', () => {
+    const job = new Job();
+    const status = () => withPreprocessing({} as JobStatus__Output, job.state).preprocessing;
+    job.wait(700);
+    assert.deepEqual([status()?.holdsTrainers, status()?.podsWanted, status()?.fallback !== ''], [false, 4, true]);
+    for (const name of 'ab') job.start(name, 10);
+    assert.deepEqual([job.wait(20).stall, job.state.holdsTrainers], ['', false]);
+    assert.deepEqual([job.until(hasEnded).end, samplesDone(job.state)], [{ fallback: '' }, plan.samples]);
+  });
+
+  it('makes the copies of a job whose extraction pass was over before they were evicted', () => {
+    const job = new Job();
+    job.facts = { isPassOver: true };
+    job.start('a', 100);
+    assert.deepEqual([job.wait(5).holdsTrainers, samplesDone(job.until(hasEnded))], [true, plan.samples]);
+  });
+
   it('does not take pods that crash before they store a copy for progress', () => {
     const job = new Job({ pods: 1 });
-    while (!job.state.end && job.now < 2000) {
+    while (job.state.holdsTrainers && job.now < 2000) {
       job.pods.clear();
       job.start(`pod-${job.now}`, 1);
       job.wait(50);
@@ -184,7 +202,7 @@ describe('preprocessing', () => {
     job.facts = { phase: 'Suspended' };
     job.wait(1000);
     job.facts = {};
-    job.until(hasEnded);
+    job.until(isReleased);
     assert.equal(job.now, 1601);
   });
 
@@ -196,7 +214,7 @@ describe('preprocessing', () => {
     assert.deepEqual(job.wait(1).end, { fallback: '' });
   });
 
-  it('always ends, and never holds the trainers again', () => {
+  it('always releases the trainers, and never holds them again', () => {
     const step = fc.tuple(fc.constantFrom('start', 'leave', 'kill'), fc.nat(5), fc.integer({ min: 1, max: 400 }));
     fc.assert(
       fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
@@ -204,15 +222,19 @@ describe('preprocessing', () => {
         let [done, holds] = [0, true];
         const check = (state: Preprocessing) => {
           assert.ok(samplesDone(state) >= done && (holds || !state.holdsTrainers));
-          assert.ok(state.holdsTrainers || state.end?.fallback || samplesDone(state) >= 9000);
+          assert.ok(state.holdsTrainers || !holds || fallbackOf(state) || samplesDone(state) >= 9000);
           [done, holds] = [samplesDone(state), state.holdsTrainers];
-          return hasEnded(state);
+          return isReleased(state);
         };
         for (const [action, rate, seconds] of steps) {
           const [oldest] = job.pods.keys();
           if (action === 'start') job.start(`pod-${job.now}`, 10 * rate);
           else if (oldest) action === 'leave' ? job.leave(oldest) : job.pods.delete(oldest);
-          check(job.wait(seconds));
+          const end = job.now + seconds;
+          job.until((state) => {
+            check(state);
+            return job.now >= end;
+          });
         }
         job.until(check);
       }),

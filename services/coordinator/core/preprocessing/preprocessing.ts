@@ -1,4 +1,4 @@
-// Decides what a job's preprocessing pods do, when its trainers may start, and when they take over the missing copies
+// Decides what a job's preprocessing pods do, when its trainers may start, and when they stop waiting for the copies
 // (ADR 51). This state is never stored: after a restart, the pods report which copies the shared store has.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
@@ -24,7 +24,11 @@ export interface Preprocessing {
   readonly enoughCoresAt: number;
   readonly waitedForBucketAt: number | null;
   readonly holdsTrainers: boolean;
-  /** Null while the pods work. `fallback` is empty if all copies were made. */
+  /** Why the trainers do not rely on the pods at present, or empty. The pods stay, because they may still get nodes. */
+  readonly stall: string;
+  /** False while the job has only had a pass whose copies were evicted later. */
+  readonly wasPassDue: boolean;
+  /** Null while the job wants the pods. `fallback` is empty if all copies were made. */
   readonly end: { readonly fallback: string } | null;
 }
 
@@ -55,6 +59,8 @@ export function beginPreprocessing(plan: PreprocessingPlan, now: number): Prepro
     enoughCoresAt: now,
     waitedForBucketAt: null,
     holdsTrainers: true,
+    stall: '',
+    wasPassDue: false,
     end: null,
   };
 }
@@ -86,15 +92,16 @@ export function onReport(state: Preprocessing, report: PreprocessingReport__Outp
 
 const noRoom = 'the shared store has no room for all copies';
 
-type JobFacts = Pick<JobState, 'phase' | 'isPassOver' | 'cursor' | 'members' | 'wanted'>;
+type JobFacts = Pick<JobState, 'phase' | 'isPassOver' | 'members' | 'wanted'>;
 
 /** Call this about once per second. */
 export function followJob(state: Preprocessing, job: JobFacts, now: number): Preprocessing {
   if (state.end) return state;
-  if (isTerminalPhase(job.phase) || job.isPassOver || job.cursor.step > 0) return ended(state, '');
+  if (isTerminalPhase(job.phase) || (job.isPassOver && state.wasPassDue)) return ended(state, state.stall);
   // A suspended job has no pods, and its time limits start again when it resumes.
   if (job.phase === 'Suspended') return { ...state, progressAt: now, enoughCoresAt: now };
-  return onTick(job.members.length > 0 ? { ...state, holdsTrainers: false } : state, job.wanted, now);
+  const [holdsTrainers, wasPassDue] = [state.holdsTrainers && job.members.length === 0, !job.isPassOver];
+  return onTick({ ...state, holdsTrainers, wasPassDue }, job.wanted, now);
 }
 
 /** `trainers` is the number that the job asks for. */
@@ -110,19 +117,16 @@ function onTick(given: Preprocessing, trainers: number, now: number): Preprocess
   const wasOutage = (state.waitedForBucketAt ?? Number.NEGATIVE_INFINITY) >= state.progressAt;
   const timeoutSeconds = plan.timeoutSeconds + (wasOutage ? plan.bucketRetrySeconds : 0);
   const waited = durationWithUnits(timeoutSeconds);
-  if (now - state.progressAt > timeoutSeconds)
-    return ended(
-      state,
-      pods.length > 0
-        ? `the preprocessing pods made no copy for ${waited}`
-        : `no preprocessing pod has worked for ${waited}`,
-    );
-  if (now - enoughCoresAt > timeoutSeconds) {
+  let stall = '';
+  if (now - state.progressAt > timeoutSeconds) {
+    const what = pods.length > 0 ? 'the preprocessing pods made no copy' : 'no preprocessing pod has worked';
+    stall = state.stall || `${what} for ${waited}`;
+  } else if (now - enoughCoresAt > timeoutSeconds) {
     const running = `only ${pods.length} of ${plural(plan.pods, 'preprocessing pod')} ran`;
-    return ended(state, `${running}, with ${plural(cores, 'core')}, and the trainers have about ${trainerCores}`);
+    stall = `${running}, with ${plural(cores, 'core')}, and the trainers have about ${trainerCores}`;
   }
   const isNearlyDone = samplesDone(state) >= trainerStart.doneShare * plan.samples && left <= trainerStart.secondsLeft;
-  return { ...state, enoughCoresAt, holdsTrainers: state.holdsTrainers && !isNearlyDone };
+  return { ...state, enoughCoresAt, stall, holdsTrainers: state.holdsTrainers && !isNearlyDone && stall === '' };
 }
 
 function ended(state: Preprocessing, fallback: string): Preprocessing {

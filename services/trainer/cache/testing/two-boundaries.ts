@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
+import { plainSampleKey } from '@thaw/common/features/pack.ts';
 import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { packsBelow } from '../../../../test/support/own-cache.ts';
@@ -16,7 +17,6 @@ import { featureSource } from '../feature-source.ts';
 import { FeatureStore } from '../feature-store.ts';
 import { cachedInput, inputLevelName, type LoadBlock } from '../input-level.ts';
 import type { Level, SampleRef } from '../level.ts';
-import { plainSampleKey } from '../sample-key.ts';
 import { memoryRows } from '../tiers/memory-rows.ts';
 import { PackTier } from '../tiers/pack-tier.ts';
 
