@@ -90,9 +90,8 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   endPreparation();
   const cache = { ...options, isWorkspace: options.dismissed !== undefined };
   if (!takeOver && !history) requireRoomForCopies(prepared, cache);
-  const roomOptions = { ...options, isFailover: given.isFailover };
-  const request = cache.isWorkspace ? await roomRequest(prepared, roomOptions) : null;
-  const room = request && (await claimRoom(request, roomOptions));
+  const request = cache.isWorkspace ? await roomRequest(prepared, given) : null;
+  const room = request && (await claimRoom(request, options));
   if (startsOver) prepared = await replaceEarlier(prepared, out, startsOver);
   const warning = readOnly ?? cacheWarning(prepared, cache);
   const plan = planWithOptions(prepared, text, { ...options, history, cacheWarning: warning });

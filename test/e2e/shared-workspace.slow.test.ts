@@ -15,7 +15,8 @@ import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 
 const [clips, trainClips, testClips] = [416, 384, 8];
-const volumeBytes = 6e6;
+/** A job's copies take 6.9 MB, and features may fill three quarters of a volume. */
+const volumeBytes = 14e6;
 
 /** Replaces the feature store with a small volume, which exists as long as the process that has mounted it. */
 async function limitStore(context: TestContext, workspace: string): Promise<void> {
@@ -56,7 +57,7 @@ it('two jobs that do not fit together download each video once', {
   let later: ReturnType<typeof run> | undefined;
   const startSecond = async (job: HostedJob): Promise<void> => {
     later = run('b', {
-      // The first job's copies are evicted by now, and those of the second are made for good.
+      // A coordinator that finds most copies in the store asks for no preprocessing pods.
       async disturb(second) {
         await second.restartCoordinator();
         assert.equal((await second.until(() => true)).preprocessing ?? null, null);

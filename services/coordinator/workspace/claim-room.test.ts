@@ -25,7 +25,7 @@ async function aWorkspace(context: TestContext) {
     events.emit('poll');
     await new Promise(setImmediate);
   };
-  const start = async (name: string, packs: number, { data = name, canWait = true, isFailover = false } = {}) => {
+  const start = async (name: string, packs: number, { data = name, canWait = true } = {}) => {
     const out = path.join(cacheDirectory, name);
     mkdirSync(path.join(out, '.thaw'), { recursive: true });
     const store = recordingPacks(workspaceStore({ cacheDirectory, out, jobBytes: 0 }), out);
@@ -34,7 +34,7 @@ async function aWorkspace(context: TestContext) {
       job.waitsFor = message;
     };
     const request = { name, out, parts: { [data]: packs * packBytes }, packs: [], canWait };
-    void claimRoom(request, { cacheDirectory, isFailover, waiting: { report } }, surroundings).then((room) => {
+    void claimRoom(request, { cacheDirectory, waiting: { report } }, surroundings).then((room) => {
       job.room = room;
       room?.clear();
     });
@@ -78,12 +78,11 @@ test('the claim of a job without a coordinator expires', async (context) => {
   assert.ok(next.room);
 });
 
-test('a running job, a small one and one that is applied again never wait', async (context) => {
+test('a restarted coordinator and a small job never wait', async (context) => {
   const { start } = await aWorkspace(context);
   await start('first', 4);
   assert.ok((await start('first', 4)).room);
   assert.equal((await start('small', 1, { canWait: false })).room, null);
-  assert.ok((await start('running', 3, { isFailover: true })).room);
 });
 
 test("no job evicts a running job's copies, also those that an ended trial has made for it", async (context) => {

@@ -4,6 +4,7 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
@@ -24,8 +25,6 @@ import { jobCopies, storedCopies } from './stored-copies.ts';
 export interface RoomOptions {
   readonly cacheDirectory: string;
   readonly waiting?: Pick<WaitReporter, 'report'> | undefined;
-  /** True if the job's trainers may be running, so that it must not wait. */
-  readonly isFailover: boolean;
 }
 
 export interface Room {
@@ -60,7 +59,7 @@ const real: Surroundings = {
 /** Null if the job stores no compact copies in the workspace's cache. Throws StorageFailed. */
 export async function roomRequest(
   prepared: PreparedJob,
-  { cacheDirectory, out, isFailover }: RoomOptions & { readonly out: string },
+  { cacheDirectory, out, isFailover }: RoomOptions & { readonly out: string; readonly isFailover: boolean },
 ): Promise<Request | null> {
   const { job, sharedBucket, sharedFolder } = prepared;
   const copyBytes = copySizes(prepared).cacheBytes;
@@ -86,11 +85,11 @@ export async function roomRequest(
 /** Resolves once the job has its room, or with null if it starts without. Throws StorageFailed. */
 export async function claimRoom(
   { canWait, ...request }: Request,
-  { cacheDirectory, waiting, isFailover }: RoomOptions,
+  { cacheDirectory, waiting }: RoomOptions,
   { now, pause, capacity } = real,
 ): Promise<Room | null> {
   const [root, folder] = [path.join(cacheDirectory, featureFolder), claimFolder(cacheDirectory)];
-  // A restarted coordinator keeps its position.
+  // A restarted coordinator keeps its position, and its room even if the volume has filled since.
   const earlier = folder.read().find(({ out, validUntil }) => out === request.out && validUntil > now());
   const own: Claim = { version: 1, ...request, isGranted: true, since: earlier?.since ?? now(), validUntil: 0 };
   const write = (isGranted: boolean, validUntil = now() + claimMilliseconds): void => {
@@ -115,7 +114,7 @@ export async function claimRoom(
     return rivals;
   };
 
-  if (isFailover) write(true);
+  if (earlier?.isGranted && isDeepStrictEqual(earlier.parts, own.parts)) write(true);
   else {
     for (let ahead = tryToClaim(); ahead.length > 0; ahead = tryToClaim()) {
       if (!canWait) {

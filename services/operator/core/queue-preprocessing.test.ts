@@ -48,9 +48,9 @@ function decided(situation: Situation): Decision {
   );
 }
 
-function jobWith(status: Condition['status'], secondsAgo = 0) {
+function jobWith(status: Condition['status'], secondsAgo = 0, reason = '') {
   const lastTransitionTime = new Date(now - 1000 * secondsAgo).toISOString();
-  const conditions = [{ type: 'Preprocessing', status, reason: '', message: '', lastTransitionTime }];
+  const conditions = [{ type: 'Preprocessing', status, reason, message: '', lastTransitionTime }];
   return aVideoJob({}, { conditions } as unknown as FineTuneJobStatus);
 }
 
@@ -64,7 +64,7 @@ const one = { ...working, replicas: { preprocessor: 1 }, preprocessing: { pods: 
 const three = { ...one, pods: [...base, ...Array(3).fill(aPod('preprocessor'))], replicas: { preprocessor: 3 } };
 const stalled = {
   says: whileCopying({ holdsTrainers: false, podsWorking: 0, fallback: 'no pod' }),
-  job: jobWith('True'),
+  job: jobWith('True', 0, 'LeftToTrainers'),
 };
 const suspended = aVideoJob({ suspend: true });
 const trained = aVideoJob({}, { conditions: [], progress: { step: 5 } } as unknown as FineTuneJobStatus);
@@ -116,6 +116,12 @@ const cases: readonly [what: string, situation: Situation, step: string, pods: s
     { ...stalled, preparation: null, preprocessing: {}, main: {} },
     '',
     '1 3 2',
+  ],
+  [
+    'stops its coordinator after half an hour of that',
+    { ...stalled, main: { ...waiting, createdAt: now - 1_800_000 } },
+    '',
+    '0 0 0',
   ],
   ['loses only them if they are preempted', { ...working, preprocessing: evicted }, '', '1 0 0'],
   ['requeues them once they are gone', { preprocessing: evicted }, 'giveBack preprocess', '1 0 0'],

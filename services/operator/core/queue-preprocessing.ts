@@ -20,6 +20,8 @@ export type EarlyStep =
  * and the coordinators of many waiting jobs could leave no quota for any trainer.
  */
 export const handoverSecondsMax = 60;
+/** The same limit while the preprocessing pods are stalled, and may still get nodes. */
+const stalledSecondsMax = 1800;
 
 /** Whether the job's first Workload is the preparation. A job that is past preprocessing queues like any other. */
 export function queuesWithoutTrainers(job: FineTuneJob): boolean {
@@ -34,7 +36,8 @@ export function runsOnPreparation({ job, queue, now }: Facts): boolean {
   if (workload === null || workload.state === 'reserved') return true;
   if (workload.state !== 'waiting') return false;
   const preprocessing = conditionOf(job, 'Preprocessing');
-  if (preprocessing?.status === 'True') return true;
+  if (preprocessing?.status === 'True')
+    return preprocessing.reason !== 'LeftToTrainers' || now - (workload.createdAt ?? 0) < stalledSecondsMax * 1000;
   const podsLeftAt = preprocessing ? new Date(preprocessing.lastTransitionTime).getTime() : 0;
   return now - Math.max(workload.createdAt ?? 0, podsLeftAt) < handoverSecondsMax * 1000;
 }
