@@ -14,7 +14,7 @@ import {
   startSimulatedBucket,
 } from '../../test/support/s3/simulated-bucket.ts';
 import { thawOutput } from '../../test/support/thaw-process.ts';
-import { HostedJob, type HostedJobOptions } from './hosts.ts';
+import { HostedJob } from './hosts.ts';
 
 export interface Setup extends Omit<BucketOptions, 'videos'> {
   /** By default, tiny generated ones. */
@@ -32,7 +32,7 @@ export interface Setup extends Omit<BucketOptions, 'videos'> {
   readonly decodeSeconds?: number;
 }
 
-export interface RunOptions extends Pick<HostedJobOptions, 'whilePreprocessing'> {
+export interface RunOptions {
   readonly replicas: number;
   /** The workspace of an earlier run; by default an empty one. */
   readonly workspace?: string;
@@ -42,6 +42,8 @@ export interface RunOptions extends Pick<HostedJobOptions, 'whilePreprocessing'>
   readonly fields?: object;
   readonly trainers?: object;
   readonly disturb?: Disturbance;
+  /** Runs once the preprocessing pods have started. */
+  readonly whilePreprocessing?: Disturbance;
   readonly metricsPort?: number;
   /** Runs once the job has succeeded, while its processes are still alive. */
   readonly linger?: () => Promise<void>;
@@ -103,10 +105,14 @@ export async function runJob(setup: Setup, options: RunOptions) {
     decodeSeconds,
     metricsPort: options.metricsPort,
     storeBytes: options.storeBytes,
-    whilePreprocessing: options.whilePreprocessing,
   };
+  const hostsWith = (bucket: SimulatedBucket) => ({
+    ...hosts,
+    bucketEnv: bucket.env,
+    whilePreprocessing: async (job: HostedJob) => options.whilePreprocessing?.(job, bucket),
+  });
   return withBucket(setup, (bucket) =>
-    HostedJob.run({ ...hosts, job: jobOf(setup, options), bucketEnv: bucket.env }, async (job) => {
+    HostedJob.run({ ...hostsWith(bucket), job: jobOf(setup, options) }, async (job) => {
       await options.disturb?.(job, bucket);
       await job.until(isTraining);
       const passEnd = job.seconds;

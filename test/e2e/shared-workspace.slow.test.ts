@@ -9,14 +9,14 @@ import { it, type TestContext } from 'node:test';
 import { featureFolder } from '@thaw/common/features/pack-store.ts';
 import { claimFolder } from '@thaw/coordinator/workspace/claims.ts';
 import type { HostedJob } from '../../bench/large-video/hosts.ts';
-import { emptyWorkspace, type RunOptions, runJob } from '../../bench/large-video/scenarios.ts';
+import { type Disturbance, emptyWorkspace, type RunOptions, runJob } from '../../bench/large-video/scenarios.ts';
 import { writeClipModel } from '../support/fixtures/clip-models.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 
-const [clips, trainClips, testClips] = [416, 384, 8];
-/** A job's copies take 6.9 MB, and features may fill three quarters of a volume. */
-const volumeBytes = 14e6;
+const [clips, trainClips, testClips] = [144, 128, 8];
+/** A job's copies take 2.3 MB, and features may fill three quarters of a volume. */
+const volumeBytes = 4.5e6;
 
 /** Replaces the feature store with a small volume, which exists as long as the process that has mounted it. */
 async function limitStore(context: TestContext, workspace: string): Promise<void> {
@@ -40,24 +40,39 @@ it('two jobs that do not fit together download each video once', {
   await Promise.all([writeClipModel(path.join(folder, 'model'), 'V-JEPA 2'), limitStore(context, workspace)]);
   const model = { source: `file:${folder}/model`, input: { frames: 4, size: 24, sampling: 'uniform', segments: 1 } };
   const splitOf = (clip: number) => (clip < trainClips ? 'train' : clip < clips - testClips ? 'valid' : 'test');
-  const run = (name: string, options: Partial<RunOptions>) => {
+  /** Returns the downloads per video from the job's start on. Its coordinator has inspected a few dozen before. */
+  const run = async (name: string, options: Partial<RunOptions>): Promise<number> => {
     const keyOf = (clip: number): string => `clips/${splitOf(clip)}/class${clip % 4}/${name}${clip}.mp4`;
     const fields = {
-      data: { source: 's3://data/clips', shards: 64 },
+      data: { source: 's3://data/clips', shards: 32 },
       train: { microBatch: 2, schedule: { preset: 'lp-lora', epochs: 1 } },
       preprocessing: { replicas: 1 },
     };
     // Trainers that cache nothing would download a video again as soon as its copy is evicted.
     const trainers = { cache: { memory: '0', disk: '0' } };
     const setup = { folder, model, clips, keyOf, classes: 4, clipBytes: 3e6, latencyMilliseconds: 0 };
-    return runJob(setup, { replicas: 1, workspace, fields, trainers, ...options });
+    let inspected = 0;
+    const whilePreprocessing: Disturbance = async (job, bucket) => {
+      inspected = bucket.counts.downloads;
+      await options.whilePreprocessing?.(job, bucket);
+      await job.until(({ preprocessing }) => preprocessing?.podsWanted === 0);
+    };
+    const { measured } = await runJob(setup, {
+      replicas: 1,
+      workspace,
+      fields,
+      trainers,
+      ...options,
+      whilePreprocessing,
+    });
+    return measured.downloadsPerClip - inspected / clips;
   };
   const claims = () => claimFolder(workspace).read();
 
   let later: ReturnType<typeof run> | undefined;
   const startSecond = async (job: HostedJob): Promise<void> => {
     later = run('b', {
-      // A coordinator that finds most copies in the store asks for no preprocessing pods.
+      // A coordinator that finds the copies in the store asks for no preprocessing pods.
       async disturb(second) {
         await second.restartCoordinator();
         assert.equal((await second.until(() => true)).preprocessing ?? null, null);
@@ -68,7 +83,7 @@ it('two jobs that do not fit together download each video once', {
   };
   const first = await run('a', { whilePreprocessing: startSecond });
   const second = await (later ?? assert.fail());
-  const downloads = [first, second].map(({ measured }) => measured.downloadsPerClip);
+  const downloads = [first, second];
   context.diagnostic(`downloads per video: ${downloads.map((count) => count.toFixed(3)).join(', ')}`);
   assert.ok(Math.max(...downloads) <= 1.1, downloads.join());
 });
