@@ -2,10 +2,10 @@
 // and a message.
 
 import { type Condition, type ConditionType, conditionOf, type WithConditions } from '@thaw/cluster/fine-tune-job.ts';
+import { requiredGpuLabel } from '@thaw/cluster/gpu-label.ts';
 import { annotations, type PodRole } from '@thaw/cluster/names.ts';
 import { idleText, slowExchangeText } from '@thaw/results/advice-text.ts';
 import { bucketWaitReason } from '@thaw/results/describe-phase.ts';
-import { requiredGpuLabel } from '../objects/gpu-nodes.ts';
 import {
   activeTrainers,
   type Facts,

@@ -1,10 +1,10 @@
 // Decides which trainer pods to replace after a node's fault, and which nodes new pods avoid. The kubelet would only restart
 // the container on the same node. A node is avoided until a trainer finds no other one. Pure.
 
+import { requiredGpuLabel } from '@thaw/cluster/gpu-label.ts';
 import { annotations } from '@thaw/cluster/names.ts';
 import { podLimits } from '@thaw/common/failures/policy.ts';
 import type { TrainerFault__Output } from '@thaw/proto/gen/thaw/v1/TrainerFault.ts';
-import { requiredGpuLabel } from '../objects/gpu-nodes.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
 import {
   type Facts,

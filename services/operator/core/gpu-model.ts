@@ -2,8 +2,8 @@
 // records the model, and new pods and Kueue admissions require it. Pure.
 
 import type { GpuModelStatus } from '@thaw/cluster/fine-tune-job.ts';
+import { requiredGpuLabel } from '@thaw/cluster/gpu-label.ts';
 import { annotations } from '@thaw/cluster/names.ts';
-import { requiredGpuLabel } from '../objects/gpu-nodes.ts';
 import { type Facts, hasNoPods, podsOf } from './facts.ts';
 import { faultyNodesOf, type Relocation } from './faulty-nodes.ts';
 

@@ -2,8 +2,8 @@
 // off GPU nodes. A cloud's own labels come first, because its autoscaler knows them before a node exists.
 
 import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { computeClass, requiredGpuLabel, selectedKeys } from '@thaw/cluster/gpu-label.ts';
 import { annotations } from '@thaw/cluster/names.ts';
-import { isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { NodeSelectorTerm, PodTemplate } from './kubernetes.ts';
 import type { UserFields } from './pod-template.ts';
 
@@ -25,8 +25,6 @@ const modelKeys = [
 ];
 /** The labels that only nodes with accelerators have. AKS sets the last two. */
 const acceleratorKeys = [gkeAccelerator, awsAccelerator, 'kubernetes.azure.com/accelerator', 'accelerator'];
-/** GKE rejects most node affinities of a pod that selects a compute class. */
-const computeClass = 'cloud.google.com/compute-class';
 
 /** EKS gives the nodes of a GPU group no label but their instance type. All sizes of a family have the same GPU model. */
 const awsFamilies = [
@@ -60,13 +58,6 @@ export function gpuLabelOfNode(node: Labels): Labels {
 export function gpuLabelsOfFlavors(flavors: Labels): Labels {
   const models = Object.entries(flavors).filter(([key]) => modelKeys.includes(key));
   return models.length > 0 ? Object.fromEntries(models) : flavors;
-}
-
-/** The label that the operator requires of a job's new trainers. Null if it is unknown, or the job selects it itself. */
-export function requiredGpuLabel({ spec, status }: FineTuneJob): readonly [key: string, value: string] | null {
-  const [label] = Object.entries(status?.gpuModel?.nodeLabels ?? {});
-  const selected = selectedKeys(spec.trainers);
-  return label && !selected.includes(label[0]) && !selected.includes(computeClass) ? label : null;
 }
 
 /** The patch of a trainer's template that requires the job's GPU model, or no longer does. Null if it changes nothing. */
@@ -124,9 +115,4 @@ function ownTerms({ template }: UserFields): Terms {
 
 function keysOf({ matchExpressions = [] }: NodeSelectorTerm): string[] {
   return matchExpressions.map(({ key }) => key);
-}
-
-function selectedKeys({ nodeSelector, template }: UserFields): string[] {
-  const inTemplate = isFields(template?.spec) && isFields(template.spec.nodeSelector) ? template.spec.nodeSelector : {};
-  return Object.keys({ ...nodeSelector, ...inTemplate });
 }

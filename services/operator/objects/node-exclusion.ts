@@ -2,9 +2,10 @@
 // template changes, but a ReplicaSet does not. So the Deployment is paused, and its ReplicaSet's template is changed (ADR 14).
 
 import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
+import { requiredGpuLabel } from '@thaw/cluster/gpu-label.ts';
 import { annotations } from '@thaw/cluster/names.ts';
 import type { FaultyNodes } from '../core/facts.ts';
-import { gpuModelTemplate, requiredGpuLabel } from './gpu-nodes.ts';
+import { gpuModelTemplate } from './gpu-nodes.ts';
 import type { Deployment, PodTemplate } from './kubernetes.ts';
 import { overlaid } from './overlay.ts';
 
