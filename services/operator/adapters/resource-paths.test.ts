@@ -16,7 +16,7 @@ test('the API path of each Kubernetes kind contains its API group and plural nam
   })) {
     assert.equal(pathOf(kind, null), path);
   }
-  assert.throws(() => pathOf('Node', null), /kind Node/);
+  assert.throws(() => pathOf('Lamp', null), /kind Lamp/);
 });
 
 test('special characters in a namespace or object name are escaped in the API path', () => {

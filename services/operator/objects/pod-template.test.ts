@@ -65,7 +65,7 @@ it('the pod template of each role has the right image, command, ports, mounts, p
     {
       runs: 'thaw-trainer: thaw-trainer',
       ports: ['blobs 7002', 'tls-gradients 7004', 'metrics 9464'],
-      mounts: ['tmp rw /tmp', 'cache rw /cache', 'certificates ro /certs'],
+      mounts: ['tmp rw /tmp', 'cache rw /cache', 'certificates ro /certs', 'allocatable ro /etc/thaw-pod'],
       ready: '9464/ready',
       graceSeconds: 30,
     },

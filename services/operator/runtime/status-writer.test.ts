@@ -83,7 +83,7 @@ test("a Kubernetes API path is built from an object's kind, namespace and name",
   assert.equal(pathOf('Pod', 'team', 'a b'), '/api/v1/namespaces/team/pods/a%20b');
   assert.equal(pathOf('FineTuneJob', null), '/apis/thaw.dev/v1alpha1/finetunejobs');
   assert.equal(pathOf('Deployment', 'team'), '/apis/apps/v1/namespaces/team/deployments');
-  assert.throws(() => pathOf('Node', null), /kind Node/);
+  assert.throws(() => pathOf('Lamp', null), /kind Lamp/);
 });
 
 test("the operator adds an API server rejection to the job's status and preserves the rest of the status", async () => {

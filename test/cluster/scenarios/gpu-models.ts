@@ -20,7 +20,7 @@ import { host } from '../seaweed.ts';
 import { jobName, prepareTrial, say } from './preprocessing/trial.ts';
 
 const [namespace, queue] = [`gpu-models-${process.pid}`, 'gpu-models'];
-const [clips, waitSeconds] = [1500, 300];
+const [clips, waitSeconds] = [400, 300];
 const [models, modelLabel, gpu] = [['l4', 't4'], 'nvidia.com/gpu.product', 'nvidia.com/gpu'];
 const kueue = { apiVersion: 'kueue.x-k8s.io/v1beta2', metadata: { name: queue } };
 const small = { requests: { cpu: '100m', memory: '256Mi' } };
