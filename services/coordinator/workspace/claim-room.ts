@@ -1,5 +1,5 @@
 // Admits a job with compact copies to a workspace's feature store only when they fit beside those of the running jobs, and
-// then evicts what no running job uses (ADR 59).
+// then evicts what no running job uses (ADR 61).
 
 import { rmSync } from 'node:fs';
 import path from 'node:path';

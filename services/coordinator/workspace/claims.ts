@@ -1,4 +1,4 @@
-// The claims of jobs on the room in a workspace's feature store (ADR 59). Each job renews one file, CACHE/claims/ID.json,
+// The claims of jobs on the room in a workspace's feature store (ADR 61). Each job renews one file, CACHE/claims/ID.json,
 // while its coordinator runs. No one evicts the packs of a job with a valid claim.
 
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';

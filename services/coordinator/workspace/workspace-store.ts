@@ -1,4 +1,4 @@
-// The feature store in a workspace's cache, as one job uses it beside others (ADR 59).
+// The feature store in a workspace's cache, as one job uses it beside others (ADR 61).
 
 import path from 'node:path';
 import { sumOf } from '@thaw/common/data/sum.ts';
