@@ -30,7 +30,7 @@ const readSeconds = 3600;
 export function azureBucket(name: string, { variables = {}, outages }: S3Environment): Bucket {
   const account = azureAccount(variables);
   const url = new URL(`${account.endpoint}/${name}/`);
-  const connect = renewed(() => openClients(account, name));
+  const connect = renewed(() => openClients(account, name, Boolean(variables.AZURE_FEDERATED_TOKEN_FILE)));
   let isAnonymous = false;
   const clients = async (): Promise<Clients> => {
     const found = await connect();
@@ -109,11 +109,11 @@ const apiVersion = '2023-11-03';
 
 type Clients = Awaited<ReturnType<typeof openClients>>;
 
-async function openClients(account: AzureAccount, containerName: string) {
+async function openClients(account: AzureAccount, containerName: string, hasWorkloadIdentity: boolean) {
   const { BlobSASPermissions, BlobServiceClient, generateBlobSASQueryParameters, StorageSharedKeyCredential } =
     await import('@azure/storage-blob');
   const sharedKey = account.key ? new StorageSharedKeyCredential(account.name, account.key) : undefined;
-  const credential = sharedKey ?? (await findIdentity());
+  const credential = sharedKey ?? (await findIdentity(hasWorkloadIdentity));
   const service = new BlobServiceClient(account.endpoint, credential, { retryOptions: { maxTries: 1 } });
   const fromNow = (milliseconds: number): Date => new Date(Date.now() + milliseconds);
   const delegationKey = renewed<UserDelegationKey>(
@@ -140,15 +140,14 @@ async function openClients(account: AzureAccount, containerName: string) {
 }
 
 /** Returns undefined if no way to log in is configured. */
-async function findIdentity() {
+async function findIdentity(hasWorkloadIdentity: boolean) {
   const credential = new (await import('@azure/identity')).DefaultAzureCredential();
   try {
     await credential.getToken('https://storage.azure.com/.default');
     return credential;
   } catch (thrown) {
     // A configured workload identity must not turn into anonymous access while its service is down.
-    if ((thrown as Error).name === 'AggregateAuthenticationError' && !process.env.AZURE_FEDERATED_TOKEN_FILE)
-      return undefined;
+    if ((thrown as Error).name === 'AggregateAuthenticationError' && !hasWorkloadIdentity) return undefined;
     throw thrown;
   }
 }
