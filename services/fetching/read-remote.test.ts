@@ -21,12 +21,14 @@ test('a remote file that is exactly as large as the size limit can be read', asy
   assert.deepEqual(await read(context, answering(200, { etag: '"e"' }, '12345')), {
     bytes: Buffer.from('12345'),
     etag: '"e"',
+    etags: ['"e"'],
   });
   const echo: RequestListener = ({ headers }, response) =>
     response.writeHead(206, { 'content-range': 'bytes 1-9/70' }).end(headers.range);
   assert.deepEqual(await read(context, echo, { bytesMax: 10, part: { offset: 1, bytes: 9 } }), {
     bytes: Buffer.from('bytes=1-9'),
     etag: null,
+    etags: [],
     fileBytes: 70,
   });
 });
