@@ -58,7 +58,7 @@ function put({ into, schema, path: [key = '', ...rest], value }: Assignment): vo
   put({ into: into[slot] as Tree, schema: inner, path: rest, value });
 }
 
-const sampleTexts = ['small', 'file:small', '1Gi', '1/2'];
+const sampleTexts = ['small', 'file:small', '1Gi', '1/2', 's3://small/small'];
 
 /** A value that the schema allows. Numbers are nonzero if possible. */
 function sample(schema: JsonSchema): unknown {
