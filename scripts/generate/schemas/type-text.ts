@@ -68,14 +68,15 @@ function stringTypeText({ pattern }: JsonSchema, path: SchemaPath): string {
   const [, schemes] = schemesPattern.exec(pattern) ?? [];
   if (quantityPattern.test(pattern)) return 'quantity, such as `2Gi`';
   if (schemes === undefined) {
-    const found = ['file:', 's3:'].filter((scheme) => pattern.includes(scheme));
-    return found.map((scheme) => `\`${scheme}\``).join(', ') || 'string';
+    if (!pattern.includes('file:')) return 'string';
+    const found = ['file:', 's3:', 'gs:', 'az:'].filter((scheme) => new RegExp(pattern).test(`${scheme}//small`));
+    return found.map((scheme) => `\`${scheme}\``).join(', ');
   }
   const names = schemes
     .split('|')
     .flatMap((name) => (name.endsWith('s?') ? [name.slice(0, -2), name.slice(0, -1)] : [name]));
   return valuesText(
     names.map((name) => `${name}:`),
-    (value) => isSupported(path, `${String(value)}small`),
+    (value) => isSupported(path, `${String(value)}//small/small`),
   );
 }
