@@ -28,7 +28,7 @@ test('a remote file that is exactly as large as the size limit can be read', asy
   assert.deepEqual(await read(context, echo, { bytesMax: 10, part: { offset: 1, bytes: 9 } }), {
     bytes: Buffer.from('bytes=1-9'),
     etag: null,
-    etags: [],
+    etags: [''],
     fileBytes: 70,
   });
 });

@@ -1,8 +1,8 @@
 // Removes the secrets of web URLs from a text. A query can have a signature or a token, and user info a password.
 
 const userInfo = /(?<=\bhttps?:\/\/)[^\s/?#]*@/g;
-/** A query ends before the punctuation of the sentence around it. */
-const query = /(?<=\bhttps?:\/\/[^\s?#]{1,2048})\?[^\s#"`]*[^\s#"`'),.:;]/g;
+/** A query ends before the punctuation of the sentence around it. The lookbehind follows the `?`, so that it runs only there. */
+const query = /\?(?<=\bhttps?:\/\/[^\s?#]{1,2048}\?)[^\s#"`]*[^\s#"`'),.:;]/g;
 
 export function withoutUrlSecrets(text: string): string {
   return text.replace(userInfo, '…@').replace(query, '?…');
