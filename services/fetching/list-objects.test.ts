@@ -54,7 +54,13 @@ it('listing a bucket fails if the server returns an HTML page instead of an S3 o
 it('a paginated S3 listing distinguishes files from folder placeholder objects', async (context) => {
   const queries: string[] = [];
   const server = createServer(({ url = '' }, response) => {
-    queries.push(url.replace('/pictures/?list-type=2&encoding-type=url&', ''));
+    queries.push(
+      url
+        .replace(/^.*\?|list-type=2&|encoding-type=url&/g, '')
+        .split('&')
+        .sort()
+        .join('&'),
+    );
     const objects = ['set/', 'set/cat/', 'set/cat/1.png'].map(
       (key) => `<Contents><Key>${key}</Key><Size>7</Size><ETag>&#34;e&#34;</ETag></Contents>`,
     );
@@ -70,7 +76,7 @@ it('a paginated S3 listing distinguishes files from folder placeholder objects',
   await listPage(root, 'a (b)/', { field: 'data', isFlat: true, after: 'a (b)/c' });
   assert.deepEqual(queries, [
     'prefix=set%2F',
-    'prefix=set%2F&continuation-token=a%2B%26b',
-    'prefix=set%2Fa%20%28b%29%2F&delimiter=%2F&start-after=set%2Fa%20%28b%29%2Fc',
+    'continuation-token=a%2B%26b&prefix=set%2F',
+    'delimiter=%2F&prefix=set%2Fa%20%28b%29%2F&start-after=set%2Fa%20%28b%29%2Fc',
   ]);
 });

@@ -215,8 +215,8 @@ it('an S3 read with expired credentials succeeds once the credentials file is up
 it('an S3 write with expired credentials succeeds once the credentials file is updated', async (context) => {
   const profile = (id: string) => `[default]\naws_access_key_id = ${id}\naws_secret_access_key = ${secretAccessKey}\n`;
   await withHome(context, { credentials: profile('ASIAOLD') });
-  const host = await serveHttp(context, async ({ url }, response) => {
-    if (url?.includes('ASIANEW')) return response.end();
+  const host = await serveHttp(context, async ({ headers }, response) => {
+    if (headers.authorization?.includes('ASIANEW')) return response.end();
     await writeFile(`${process.env.AWS_SHARED_CREDENTIALS_FILE}`, profile('ASIANEW'));
     return response.writeHead(400).end('<Error><Code>ExpiredToken</Code></Error>');
   });

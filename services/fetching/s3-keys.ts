@@ -1,5 +1,5 @@
 // Finds and renews S3 credentials with the AWS SDK's default provider chain (profiles, SSO, web identity, process,
-// container, instance). The SDK is loaded only if no keys are set in the environment.
+// container, instance). The chain is loaded only if no keys are set in the environment.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -87,8 +87,6 @@ function mayBeOutage(thrown: unknown, variables: NodeJS.ProcessEnv): boolean {
 
 async function openProvider(variables: NodeJS.ProcessEnv): Promise<Provider> {
   await limitInstanceRole(variables);
-  // The package would otherwise print which versions of Node it will stop supporting.
-  variables.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
   const { defaultProvider } = await import('@aws-sdk/credential-provider-node');
   return defaultProvider({
     // Another program may have renewed the credentials file since the last search.

@@ -1,11 +1,8 @@
-// Lists, writes and deletes the objects of an S3 bucket.
+// Lists, writes and deletes the objects of an S3 bucket with the AWS SDK.
 
 import { hash } from 'node:crypto';
-import { retry } from '@thaw/common/errors/retry.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
-import { RetriesExhausted, requestRetries, ServerBusy } from '@thaw/common/network/request-retries.ts';
-import { findElement, findElements, findText, parseXml, type XmlElement } from '@thaw/common/text/xml.ts';
+import type { CompletedPart, ListObjectsV2Output, S3Client } from '@aws-sdk/client-s3';
+import { ServerBusy } from '@thaw/common/network/request-retries.ts';
 import {
   type Bucket,
   type BucketObject,
@@ -13,164 +10,133 @@ import {
   type KeyRequest,
   outputMark,
   requestSeconds,
+  type Subject,
   uploadPartBytes,
   type WriteOptions,
 } from './bucket.ts';
-import { percentEncoded } from './percent-encoding.ts';
-import { readRemote } from './read-remote.ts';
-import type { S3Bucket, S3Server, WriteMethod } from './s3-server.ts';
+import { openClient, placeholderBucket, type UnsignedRequest } from './s3-sdk.ts';
+import type { S3Bucket } from './s3-server.ts';
+import { type Access, accessFailed, renewed, withBucketRetries } from './sdk-requests.ts';
+
+type Command<T> = (client: S3Client, sdk: typeof import('@aws-sdk/client-s3')) => Promise<T>;
+type Call = <T>(subject: Subject, access: Access, command: Command<T>, isOptional?: boolean) => Promise<T>;
+
+/** A response that a retry would not change. */
+class Refused extends Error {
+  readonly status: number | undefined;
+
+  constructor(reason: string, status?: number) {
+    super(reason);
+    this.status = status;
+  }
+}
 
 export function withS3Objects(bucket: S3Bucket): Bucket {
+  const client = renewed(() => openClient((request) => send(bucket, request)));
+  const call: Call = (subject, access, command, isOptional = access === 'deleted') =>
+    withBucketRetries({ ...subject, access, isOptional, retryPolicy: bucket.server.retryPolicy }, async () =>
+      command(await client(), await import('@aws-sdk/client-s3')).catch((thrown: unknown) => {
+        throw thrown instanceof Refused ? accessFailed(subject, access, thrown.message, thrown.status) : thrown;
+      }),
+    );
   return {
     ...bucket,
     canStartAfter: true,
-    list: (request) => listKeys(bucket, request),
-    write: (target, parts, options) => upload(bucket.server, target, parts, options),
-    delete: async (target) => void (await sendRequest(bucket.server, target, { method: 'DELETE' })),
+    list: (request) => listKeys(call, request),
+    write: (target, parts, options) => upload(call, target, parts, options),
+    async delete(target) {
+      const object = { Bucket: placeholderBucket, Key: target.key };
+      await call(target, 'deleted', (s3, sdk) => s3.send(new sdk.DeleteObjectCommand(object)));
+    },
   };
 }
 
-/** Maximum response size, enough for a page of 1000 long keys. */
-const pageBytesMax = 8 * 1024 * 1024;
-const archiveClasses = new Set(['GLACIER', 'DEEP_ARCHIVE']);
+const writePermissions = 's3:PutObject, and kms:GenerateDataKey for an encrypted bucket';
+const permissionsOf: Readonly<Record<string, string>> = {
+  PUT: writePermissions,
+  POST: writePermissions,
+  DELETE: 's3:DeleteObject',
+};
 
-async function listKeys(bucket: S3Bucket, request: KeyRequest): Promise<KeyPage> {
-  const { what, shown, prefix, isFlat, after, token, keysMax } = request;
-  const parameters = {
-    'list-type': '2',
-    'encoding-type': 'url',
-    prefix,
-    ...(isFlat && { delimiter: '/' }),
-    ...(keysMax && { 'max-keys': String(keysMax) }),
-    ...(token ? { 'continuation-token': token } : after && { 'start-after': after }),
+async function send({ url, server }: S3Bucket, { target, headers, ...content }: UnsignedRequest): Promise<Response> {
+  const { method, body } = content;
+  const limit = AbortSignal.timeout(1000 * requestSeconds(body?.length));
+  const response = await server.request(new URL(url.href + target), headers, limit, content);
+  if (method === 'DELETE' && response.status === 404) return new Response();
+  if (!response.ok) {
+    const refusal = await server.refusal(response, permissionsOf[method]);
+    throw refusal.isRetryable ? new ServerBusy(refusal) : new Refused(refusal.reason, response.status);
+  }
+  // The SDK would read a login page as an empty listing.
+  if (method === 'GET' && !(await response.clone().text()).includes('<ListBucketResult'))
+    throw new Refused("the server's response is not an S3 object listing");
+  return response;
+}
+
+function listKeys(call: Call, request: KeyRequest): Promise<KeyPage> {
+  const { prefix, isFlat, after, token, keysMax } = request;
+  const input = {
+    Bucket: placeholderBucket,
+    EncodingType: 'url' as const,
+    Prefix: prefix,
+    ...(isFlat && { Delimiter: '/' }),
+    ...(keysMax && { MaxKeys: keysMax }),
+    ...(token ? { ContinuationToken: token } : after && { StartAfter: after }),
   };
-  const url = new URL(bucket.url);
-  // Encoded exactly as the signature has it.
-  url.search = Object.entries(parameters)
-    .map(([name, value]) => `${name}=${percentEncoded(value)}`)
-    .join('&');
-  const refuse = (found: string): never => {
-    throw new ThawError('SourceNotFound', `${what}: ${shown} cannot be listed: ${found}`);
-  };
-  const limits = { bytesMax: pageBytesMax, isOptional: keysMax !== undefined };
-  const xml = (await readRemote({ server: bucket.server, url, shown }, what, limits)).bytes.toString();
-  const page =
-    findElement(parseXml(xml), 'ListBucketResult') ?? refuse("the server's response is not an S3 object listing");
+  const list: Command<KeyPage> = async (s3, sdk) => pageOf(await s3.send(new sdk.ListObjectsV2Command(input)));
+  return call(request, 'listed', list, keysMax !== undefined);
+}
+
+function pageOf(page: ListObjectsV2Output): KeyPage {
+  const { Contents = [], CommonPrefixes = [], EncodingType, IsTruncated, NextContinuationToken } = page;
+  if (IsTruncated && !NextContinuationToken) throw new Refused('a truncated page has no continuation token');
   // Some servers ignore `encoding-type`, and then omit it from the response.
-  const isEncoded = childOf(page, 'EncodingType')?.text === 'url';
-  const keyIn = (parent: XmlElement, tag: string): string => {
-    const key = isEncoded ? textOf(parent, tag) : untrimmedText(parent, tag);
-    return isEncoded ? (urlDecoded(key) ?? refuse(`the key "${key}" is not URL-encoded`)) : key;
-  };
-  const isTruncated = childOf(page, 'IsTruncated')?.text === 'true';
-  const next = childOf(page, 'NextContinuationToken')?.text;
+  const decoded = (key = ''): string => (EncodingType === 'url' ? urlDecoded(key) : key);
   return {
-    objects: findElements(page, 'Contents').map((object) => ({
-      key: keyIn(object, 'Key'),
-      bytes: Number(textOf(object, 'Size')),
-      etag: textOf(object, 'ETag'),
-      ...(archiveClasses.has(textOf(object, 'StorageClass')) && { isInArchive: true as const }),
+    objects: Contents.map(({ Key, Size = 0, ETag = '', StorageClass }) => ({
+      key: decoded(Key),
+      bytes: Size,
+      etag: ETag,
+      ...((StorageClass === 'GLACIER' || StorageClass === 'DEEP_ARCHIVE') && { isInArchive: true as const }),
     })),
-    prefixes: findElements(page, 'CommonPrefixes').map((one) => keyIn(one, 'Prefix')),
-    token: isTruncated ? next || refuse('a truncated page has no continuation token') : undefined,
+    prefixes: CommonPrefixes.map(({ Prefix }) => decoded(Prefix)),
+    token: IsTruncated ? NextContinuationToken : undefined,
   };
 }
 
-function childOf({ children }: XmlElement, wanted: string): XmlElement | undefined {
-  return children.find(({ tag }) => tag === wanted);
-}
-
-function textOf(parent: XmlElement, tag: string): string {
-  return findText(parent, tag) ?? '';
-}
-
-/** A key may start or end with spaces. */
-function untrimmedText(parent: XmlElement, tag: string): string {
-  const { text = '', innerXml = '' } = childOf(parent, tag) ?? {};
-  return innerXml.replace(innerXml.trim(), () => text);
-}
-
-function urlDecoded(key: string): string | null {
+function urlDecoded(key: string): string {
   try {
     return decodeURIComponent(key.replaceAll('+', ' '));
   } catch {
-    return null;
+    throw new Refused(`the key "${key}" is not URL-encoded`);
   }
 }
 
-async function upload(
-  server: S3Server,
-  target: BucketObject,
-  parts: AsyncIterable<Uint8Array>,
-  options: WriteOptions,
-): Promise<void> {
-  const { hasChecksum = false, isMarked = false } = options;
-  const send = (request: ObjectRequest) => sendRequest(server, target, { ...request, hasChecksum });
-  const uploaded: string[] = [];
-  let upload: string | undefined;
+async function upload(call: Call, target: BucketObject, parts: AsyncIterable<Uint8Array>, options: WriteOptions) {
+  const object = { Bucket: placeholderBucket, Key: target.key };
+  const marked = { ...object, ...(options.isMarked && { Metadata: { [outputMark]: '1' } }) };
+  const contentOf = (Body: Uint8Array) => ({
+    Body,
+    ...(options.hasChecksum && { ContentMD5: hash('md5', Body, 'base64') }),
+  });
+  const write = <T>(command: Command<T>) => call(target, 'written', command);
+  const Parts: CompletedPart[] = [];
+  let UploadId: string | undefined;
   try {
     for await (const part of parts) {
-      if (upload === undefined && part.length < uploadPartBytes)
-        return void (await send({ method: 'PUT', body: part, isMarked }));
+      if (UploadId === undefined && part.length < uploadPartBytes)
+        return void (await write((s3, sdk) => s3.send(new sdk.PutObjectCommand({ ...marked, ...contentOf(part) }))));
       if (part.length === 0) break;
-      if (upload === undefined) {
-        const { text } = await send({ method: 'POST', query: 'uploads=', isMarked });
-        upload = `uploadId=${percentEncoded(findText(parseXml(text), 'UploadId') ?? '')}`;
-      }
-      const number = uploaded.length + 1;
-      const { etag } = await send({ method: 'PUT', query: `partNumber=${number}&${upload}`, body: part });
-      uploaded.push(`<Part><PartNumber>${number}</PartNumber><ETag>${etag}</ETag></Part>`);
+      UploadId ??= (await write((s3, sdk) => s3.send(new sdk.CreateMultipartUploadCommand(marked)))).UploadId ?? '';
+      const input = { ...object, UploadId, PartNumber: Parts.length + 1, ...contentOf(part) };
+      const { ETag } = await write((s3, sdk) => s3.send(new sdk.UploadPartCommand(input)));
+      Parts.push({ PartNumber: input.PartNumber, ETag });
     }
-    const list = Buffer.from(`<CompleteMultipartUpload>${uploaded.join('')}</CompleteMultipartUpload>`);
-    await send({ method: 'POST', query: upload, body: list });
+    const whole = { ...object, UploadId, MultipartUpload: { Parts } };
+    await write((s3, sdk) => s3.send(new sdk.CompleteMultipartUploadCommand(whole)));
   } catch (thrown) {
-    if (upload !== undefined) await send({ method: 'DELETE', query: upload }).catch(() => undefined);
+    const abort: Command<unknown> = (s3, sdk) => s3.send(new sdk.AbortMultipartUploadCommand({ ...object, UploadId }));
+    if (UploadId !== undefined) await call(target, 'deleted', abort).catch(() => undefined);
     throw thrown;
   }
-}
-
-interface ObjectRequest extends WriteOptions {
-  readonly method: WriteMethod;
-  readonly query?: string | undefined;
-  readonly body?: Uint8Array;
-}
-
-async function sendRequest(
-  server: S3Server,
-  { what, shown, ...target }: BucketObject,
-  { method, query = '', body, hasChecksum, isMarked }: ObjectRequest,
-) {
-  const url = new URL(target.url);
-  url.search = query;
-  const isDeletion = method === 'DELETE';
-  const permissions = isDeletion ? 's3:DeleteObject' : 's3:PutObject, and kms:GenerateDataKey for an encrypted bucket';
-  const failed = (reason: string) =>
-    new ThawError('StorageFailed', `${what}: ${shown} cannot be ${isDeletion ? 'deleted' : 'written'}: ${reason}`);
-  const seconds = requestSeconds(body?.length);
-  const headers: Record<string, string> = {
-    ...(hasChecksum && body && method === 'PUT' && { 'content-md5': hash('md5', body, 'base64') }),
-    ...(isMarked && { [`x-amz-meta-${outputMark}`]: '1' }),
-  };
-  const attempt = async () => {
-    const response = await fetchExternal(await server.writable(url, seconds, method, headers), {
-      method,
-      headers,
-      body: body ?? null,
-      redirect: 'manual',
-      signal: AbortSignal.timeout(1000 * seconds),
-    });
-    if (!response.ok && !(isDeletion && response.status === 404)) {
-      const refusal = await server.refusal(response, permissions);
-      throw refusal.isRetryable ? new ServerBusy(refusal) : failed(refusal.reason);
-    }
-    const text = await response.text();
-    // Completing an upload can fail after the status 200 has been sent.
-    if (method === 'POST' && text.includes('<Error>'))
-      throw new Error(findText(parseXml(text), 'Code') ?? 'no error code');
-    return { text, etag: response.headers.get('etag') };
-  };
-  const policy = { ...server.retryPolicy, ...(isDeletion && { deadline: undefined }), shown };
-  return retry(attempt, requestRetries(policy)).catch((thrown: unknown) => {
-    throw thrown instanceof RetriesExhausted ? failed(thrown.message) : thrown;
-  });
 }

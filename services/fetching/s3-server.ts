@@ -1,5 +1,5 @@
-// An S3 client. Requests are signed (AWS Signature Version 4) if there are credentials, and anonymous otherwise. A
-// request to the wrong region or host is retried at the right one. Secrets never appear in URLs, messages or files.
+// Sends the requests of an S3 bucket. They are signed if there are credentials, and anonymous otherwise. A request to the
+// wrong region or host is retried at the right one. Secrets never appear in messages or files.
 
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { retry } from '@thaw/common/errors/retry.ts';
@@ -8,8 +8,7 @@ import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import { requireSecret } from '@thaw/common/network/header-text.ts';
 import { type Refusal, readErrorResponse, withBufferedBody } from '@thaw/common/network/refusal.ts';
 import { RetriesExhausted, requestRetries, ServerBusy } from '@thaw/common/network/request-retries.ts';
-import { AwsV4Signer } from 'aws4fetch';
-import type { FileServer } from './file-server.ts';
+import type { BucketServer } from './bucket.ts';
 import {
   type BucketAddress,
   bucketUrl,
@@ -20,6 +19,7 @@ import {
 } from './s3-address.ts';
 import { type FindKeys, type FoundKeys, keyFinder, type S3Keys } from './s3-keys.ts';
 import { s3Refusal } from './s3-refusal.ts';
+import { type HeaderValues, presignedUrl, signatureHeaders, type UnsignedRequest } from './s3-sdk.ts';
 
 const probeMilliseconds = 60_000;
 
@@ -30,13 +30,10 @@ export interface S3Bucket {
   readonly server: S3Server;
 }
 
-export type WriteMethod = 'PUT' | 'POST' | 'DELETE';
+type RequestArguments = [url: URL, HeaderValues, AbortSignal, content?: Pick<UnsignedRequest, 'method' | 'body'>];
 
-type SignedHeaders = Readonly<Record<string, string>>;
-
-export interface S3Server extends FileServer {
-  /** A presigned URL for changing the object, valid for `seconds`. The default method is PUT. `headers` are signed too. */
-  writable(url: URL, seconds: number, method?: WriteMethod, headers?: SignedHeaders): Promise<URL>;
+export interface S3Server extends BucketServer {
+  request(...args: RequestArguments): Promise<Response>;
   /** `permissions` are those to advise if a write or a deletion was denied. */
   refusal(response: Response, permissions?: string): Promise<Refusal>;
 }
@@ -45,6 +42,8 @@ export interface S3Server extends FileServer {
 export function s3Bucket(name: string, environment: S3Environment): S3Bucket {
   const { variables, outages } = environment;
   const first = firstAddress(name, environment);
+  // The SDK would otherwise print which versions of Node it will stop supporting.
+  if (variables) variables.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= 'true';
   const keys = keysOf(environment);
   const canRenew = variables !== undefined && !keys;
   const find = canRenew ? keyFinder(variables) : async () => (keys ? { keys } : noCredentials);
@@ -70,8 +69,6 @@ function requireSendable(keys: S3Keys | null): void {
   requireSecret('AWS_SECRET_ACCESS_KEY', keys.secretAccessKey);
   requireSecret('AWS_SESSION_TOKEN', keys.sessionToken ?? '');
 }
-
-type RequestArguments = Parameters<FileServer['request']>;
 
 interface BucketConnection {
   /** The address that all requested URLs start with. */
@@ -108,13 +105,14 @@ function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Serve
   };
   const urlAt = (to: BucketAddress, url: URL): URL =>
     to === first ? url : new URL(bucketUrl(to).href + url.href.slice(bucketUrl(first).href.length));
-  const send = async (to: BucketAddress, ...[url, headers, signal]: RequestArguments): Promise<Response> => {
-    const { region } = to;
+  const send = async (to: BucketAddress, ...[url, headers, signal, content]: RequestArguments) => {
+    const [{ region }, { method = 'GET', body = null } = {}] = [to, content];
     const found = await currentKeys();
     const there = urlAt(to, url);
-    const signed = found.keys ? await signature(there, region, found.keys) : {};
+    const signed = found.keys ? await signatureHeaders(there, headers, { method, region, keys: found.keys }) : {};
     try {
-      const sent = await fetchExternal(there, { headers: { ...headers, ...signed }, signal, redirect: 'manual' });
+      const init = { method, headers: { ...headers, ...signed }, body, signal };
+      const sent = await fetchExternal(there, { ...init, redirect: 'manual' });
       const response = sent.ok ? sent : await withBufferedBody(sent);
       if (outages && response.ok) outages.isEndpointConfirmed = true;
       if (!found.keys && response.ok) isPublic = true;
@@ -168,19 +166,14 @@ function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Serve
     isStale = true;
     throw new ServerBusy({ reason: found.reason, isRetryable: true });
   };
-  const urlFor = async (
-    method: Signing['method'],
-    url: URL,
-    seconds: number,
-    headers: SignedHeaders = {},
-  ): Promise<URL> => {
+  const urlFor = async (method: 'GET' | 'PUT', url: URL, seconds: number): Promise<URL> => {
     if (!isAddressKnown) {
       locating ??= locate(url);
       await locating;
     }
     const { keys } = await retry(() => signingKeys(url), requestRetries({ ...retryPolicy, shown: `s3://${bucket}` }));
     const there = urlAt(address, url);
-    return keys ? presignedUrl(there, { method, region: address.region, keys, seconds, headers }) : there;
+    return keys ? presignedUrl(there, seconds, { method, region: address.region, keys }) : there;
   };
   return {
     ifSame: 'if-match',
@@ -190,7 +183,7 @@ function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Serve
     },
     request,
     readable: (url, seconds) => urlFor('GET', url, seconds),
-    writable: (url, seconds, method = 'PUT', headers = {}) => urlFor(method, url, seconds, headers),
+    writable: (url, seconds) => urlFor('PUT', url, seconds),
     async refusal(response, permissions) {
       const error = await readErrorResponse(response, secrets);
       // A proxy also returns 503 for a host that does not exist, but without an S3 error code.
@@ -201,47 +194,4 @@ function serverOf({ first, find, canRenew, outages }: BucketConnection): S3Serve
       return needsKeys ? { ...refusal, isRetryable: true } : refusal;
     },
   };
-}
-
-interface Signing {
-  readonly method: 'GET' | WriteMethod;
-  readonly region: string;
-  readonly keys: S3Keys;
-  /** How long the URL is valid. */
-  readonly seconds: number;
-  readonly headers: SignedHeaders;
-}
-
-/** A presigned URL for one method. */
-async function presignedUrl(url: URL, { method, region, keys, seconds, headers }: Signing): Promise<URL> {
-  const limited = new URL(url);
-  limited.searchParams.set('X-Amz-Expires', String(seconds));
-  const { sessionToken, ...pair } = keys;
-  const token = sessionToken === undefined ? {} : { sessionToken };
-  const signer = new AwsV4Signer({
-    method,
-    url: limited.href,
-    headers,
-    ...pair,
-    ...token,
-    service: 's3',
-    region,
-    signQuery: true,
-  });
-  return (await signer.sign()).url;
-}
-
-/** Headers that sign a request. Only the URL is signed, because a proxy may change other headers. */
-async function signature(url: URL, region: string, keys: S3Keys): Promise<Record<string, string>> {
-  const { accessKeyId, secretAccessKey, sessionToken } = keys;
-  const signer = new AwsV4Signer({
-    url: url.href,
-    accessKeyId,
-    secretAccessKey,
-    ...(sessionToken !== undefined && { sessionToken }),
-    service: 's3',
-    region,
-  });
-  const { headers } = await signer.sign();
-  return Object.fromEntries(headers as unknown as Iterable<[string, string]>);
 }

@@ -52,22 +52,15 @@ export function sdkRequests(provider: Provider, outages: OutagePolicy | undefine
   };
   return {
     retryPolicy,
-    call({ what, shown }, access, attempt, isOptional = false) {
-      const code = access === 'listed' || access === 'read' ? 'SourceNotFound' : 'StorageFailed';
-      const failed = (reason: string, status?: number) =>
-        new ThawError(code, `${what}: ${shown} cannot be ${access}: ${reason}`, { data: { status } });
+    async call(subject, access, attempt, isOptional) {
       const once = () =>
         attempt().catch((thrown: unknown) => {
           const { reason, status } = refusalOf(thrown, access);
-          throw failed(reason, status);
+          throw accessFailed(subject, access, reason, status);
         });
-      return retry(once, requestRetries({ ...retryPolicy, ...(isOptional && { deadline: undefined }), shown })).then(
-        (result) => {
-          confirm();
-          return result;
-        },
-        (thrown: unknown) => Promise.reject(thrown instanceof RetriesExhausted ? failed(thrown.message) : thrown),
-      );
+      const result = await withBucketRetries({ ...subject, access, isOptional, retryPolicy }, once);
+      confirm();
+      return result;
     },
     async get(prepare) {
       const prepared = await prepare().catch((thrown: unknown) => refusalOf(thrown, 'read'));
@@ -82,6 +75,27 @@ export function sdkRequests(provider: Provider, outages: OutagePolicy | undefine
       return { ...refusal, reason: advised(refusal.reason, response.status, 'read') };
     },
   };
+}
+
+interface BucketCall extends Subject {
+  readonly access: Access;
+  /** Whether the call does not wait for the end of an outage. */
+  readonly isOptional?: boolean | undefined;
+  readonly retryPolicy: FileServer['retryPolicy'];
+}
+
+/** Throws SourceNotFound, StorageFailed or BucketUnavailable. */
+export function withBucketRetries<T>(call: BucketCall, attempt: () => Promise<T>): Promise<T> {
+  const { shown, access, isOptional, retryPolicy } = call;
+  const policy = requestRetries({ ...retryPolicy, ...(isOptional && { deadline: undefined }), shown });
+  return retry(attempt, policy).catch((thrown: unknown) => {
+    throw thrown instanceof RetriesExhausted ? accessFailed(call, access, thrown.message) : thrown;
+  });
+}
+
+export function accessFailed({ what, shown }: Subject, access: Access, reason: string, status?: number): ThawError {
+  const code = access === 'listed' || access === 'read' ? 'SourceNotFound' : 'StorageFailed';
+  return new ThawError(code, `${what}: ${shown} cannot be ${access}: ${reason}`, { data: { status } });
 }
 
 /** Remembers the result of `make`, unless it fails or `isStale` holds for it. Concurrent callers share one call. */

@@ -13,10 +13,13 @@ const native = ['sharp'];
 const large = [
   'h5wasm',
   'undici',
+  '@aws-sdk/client-s3',
   '@aws-sdk/credential-provider-node',
   '@azure/identity',
   '@azure/storage-blob',
   '@google-cloud/storage',
+  '@smithy/core/checksum',
+  '@smithy/signature-v4',
   'google-auth-library',
 ];
 /** ES modules with a default export and named ones, which become properties of the default. */
