@@ -16,7 +16,7 @@ export interface IndexOptions extends WithDownloadListener {
   readonly cacheDirectory: string;
   /** False for read-only commands, which still use cached digests. */
   readonly keepsDigests?: boolean | undefined;
-  /** Credentials and endpoint for s3: sources. */
+  /** Credentials and endpoint for buckets. */
   readonly s3?: S3Environment | undefined;
   /** Maximum size of a dataset that is hashed before training. Default: 20 GB. */
   readonly readBytesMax?: number | undefined;

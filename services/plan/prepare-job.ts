@@ -69,7 +69,7 @@ export interface PrepareOptions {
   readonly cacheDirectory: string;
   /** Whether to cache file and weight digests. False for a command that writes nothing. */
   readonly keepsDigests?: boolean;
-  /** Credentials and endpoint for s3: sources. */
+  /** Credentials and endpoint for buckets. */
   readonly s3?: S3Environment | undefined;
   /** Endpoint and token for hf: sources. */
   readonly hub?: HubEnvironment | undefined;

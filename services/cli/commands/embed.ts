@@ -17,12 +17,12 @@ export function embedCommand(world: World): Command {
     .description('compute embeddings of images, clips or texts')
     .argument(
       '<model>',
-      'output folder of a finished run, local or at s3://, or a pretrained model as in model.source: hf:OWNER/NAME',
+      'output folder of a finished run, local or in a bucket, or a pretrained model as in model.source: hf:OWNER/NAME',
     )
-    .argument('<input...>', 'files, folders, tables or tar shards, local or at s3://, example:NAME, or - for stdin')
+    .argument('<input...>', 'files, folders, tables or tar shards, local or in a bucket, example:NAME, or - for stdin')
     .requiredOption(
       '--out <file|url>',
-      'NAME.parquet, or NAME.npy (also writes NAME.ids.jsonl and NAME.about.json), local or at s3://',
+      'NAME.parquet, or NAME.npy (also writes NAME.ids.jsonl and NAME.about.json), local or in a bucket',
     )
     .addOption(partOption())
     .option(

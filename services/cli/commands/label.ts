@@ -11,8 +11,8 @@ import { Command } from 'commander';
 export function labelCommand(world: World): Command {
   return new Command('label')
     .description('pre-label files for review in an annotation tool')
-    .argument('<out>', 'output folder of a finished run, local or at s3://')
-    .argument('<file...>', 'files, folders, tables or tar shards, local or at s3://')
+    .argument('<out>', 'output folder of a finished run, local or in a bucket')
+    .argument('<file...>', 'files, folders, tables or tar shards, local or in a bucket')
     .requiredOption('--to <path>', 'new folder or file for the labels, ordered least confident first')
     .option('--as <format>', 'annotation format, such as cvat or csv (default: the format of the training data)')
     .option('--limit <n>', 'keep only the first n samples, skipping near-duplicates', positiveInteger)

@@ -10,7 +10,7 @@ import { Command } from 'commander';
 export function nearestCommand(world: World): Command {
   return new Command('nearest')
     .description('search embeddings for the nearest neighbors of a query')
-    .argument('<embeddings>', '.npy or .parquet file written by `thaw embed`, local or at s3://')
+    .argument('<embeddings>', '.npy or .parquet file written by `thaw embed`, local or in a bucket')
     .argument('<query...>', 'IDs of embedded samples, texts, or any input of `thaw embed`')
     .option('--top <k>', 'number of neighbors per query', positiveInteger, 5)
     .option('--page <file>', 'write an HTML page that shows each query with its neighbors')

@@ -12,12 +12,15 @@ import { Command } from 'commander';
 export function predictCommand(world: World): Command {
   return new Command('predict')
     .description('run inference with a trained model')
-    .argument('<out>', 'output folder of a finished run, local or at s3://')
-    .argument('[file...]', 'files, folders, tables or tar shards, local or at s3://, or - for stdin (default: stdin)')
+    .argument('<out>', 'output folder of a finished run, local or in a bucket')
+    .argument(
+      '[file...]',
+      'files, folders, tables or tar shards, local or in a bucket, or - for stdin (default: stdin)',
+    )
     .option('--top <k>', 'number of most probable labels to show per sample', positiveInteger, 3)
     .option(
       '--csv <file|url>',
-      'write the full predictions to a CSV file, local or at s3://; a stopped command resumes',
+      'write the full predictions to a CSV file, local or in a bucket; a stopped command resumes',
     )
     .addOption(partOption())
     .option('--question <text>', 'question answering: the question to ask about each text')

@@ -105,8 +105,8 @@ function configured(world: World, command: Command, parent = world.command): Com
 
 /**
  * Checks every command's path arguments before it runs. They are recognized by their placeholders, so a new option is
- * covered without further code. An option that also takes an s3:// address has the placeholder <file|url>, and
- * such an argument has s3:// in its description. Throws NotSupported or StorageFailed.
+ * covered without further code. An option that also takes a bucket's address has the placeholder <file|url>, and
+ * the description of such an argument says "in a bucket". Throws NotSupported or StorageFailed.
  */
 async function checkPaths({ cwd }: World, command: Command): Promise<void> {
   for (const option of command.options.filter(({ flags }) => /<(file|folder|path)>/.test(flags))) {
@@ -117,7 +117,7 @@ async function checkPaths({ cwd }: World, command: Command): Promise<void> {
   }
   for (const [index, argument] of command.registeredArguments.entries()) {
     const value = command.args[index] ?? '';
-    if (isBucketAddress(value) && argument.description.includes('s3://')) continue;
+    if (isBucketAddress(value) && argument.description.includes('in a bucket')) continue;
     if (['out', 'folder'].includes(argument.name())) requireLocalPath(value, argument.name().toUpperCase());
   }
 }

@@ -58,7 +58,7 @@ export interface GuessedJob extends DetectedTask {
 }
 
 /**
- * Guesses the job for an absolute path or an s3:// address, apart from the task and the columns that are given. Throws SourceNotFound, or
+ * Guesses the job for an absolute path or a bucket address, apart from the task and the columns that are given. Throws SourceNotFound, or
  * DataInvalid if no job explains the dataset.
  */
 export function guessJob(

@@ -70,7 +70,7 @@ export interface LabeledData extends LabeledSamples, SampleChoice {
   readonly skipped?: { readonly count: number; readonly classes: readonly string[] };
 }
 
-/** Reads the data: a path, an s3:// address or example:NAME. Throws SourceNotFound, NotSupported or DataInvalid. */
+/** Reads the data: a path, a bucket address or example:NAME. Throws SourceNotFound, NotSupported or DataInvalid. */
 export async function readLabeledData(data: string, options: DataOptions): Promise<LabeledData> {
   const {
     cwd: baseDirectory,

@@ -1,4 +1,4 @@
-// Expands paths and s3:// addresses, in order, into samples: files, the contents of folders and tar shards, and the rows
+// Expands paths and bucket addresses, in order, into samples: files, the contents of folders and tar shards, and the rows
 // of tables. Missing files are reported, never silently dropped.
 
 import { stat } from 'node:fs/promises';

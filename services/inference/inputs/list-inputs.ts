@@ -1,4 +1,4 @@
-// The reader of a command's input arguments: paths, s3:// addresses, example datasets and stdin.
+// The reader of a command's input arguments: paths, bucket addresses, example datasets and stdin.
 
 import { mkdtempSync, statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';

@@ -21,7 +21,7 @@ function settingFiles(files: ResultFiles): string[] {
   ];
 }
 
-/** Opens the output folder at a path or an s3:// address. Throws as openTrainedModel() does, or the errors of a bucket. */
+/** Opens the output folder at a path or a bucket address. Throws as openTrainedModel() does, or the errors of a bucket. */
 export async function openModelAt(
   context: InferenceContext,
   out: string,

@@ -10,7 +10,7 @@ async function openLocked(context: TestContext, code?: string) {
   const host = await serveHttp(context, async (request, response) => {
     if (request.method !== 'PUT')
       return response.end('<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>');
-    const isSigned = request.url?.includes('SignedHeaders=content-md5');
+    const isSigned = request.headers.authorization?.includes('SignedHeaders=content-md5');
     const isIntact = request.headers['content-md5'] === hash('md5', await buffer(request), 'base64');
     const error = code ?? (isSigned && isIntact ? null : 'InvalidRequest');
     return error ? response.writeHead(400).end(`<Error><Code>${error}</Code></Error>`) : response.end();

@@ -29,7 +29,7 @@ export async function bucketOutput(
   if (parent === undefined || ownName === undefined)
     throw new ThawError(
       'StorageFailed',
-      `${option}: found the folder ${target}; expected s3://BUCKET/KEY with a file name`,
+      `${option}: found the folder ${target}; expected an address that ends with a file name`,
     );
   const root = bucketRoot(parent, option, world.s3);
   const prefix = `${ownName}${partialSuffix}/`;

@@ -19,7 +19,7 @@ import {
 /** Checks that the destination can be written. Throws NotSupported, StorageFailed or the errors of a bucket. */
 export async function openOutput(context: InferenceContext, request: OutputRequest): Promise<OutputFile> {
   if (isBucketAddress(request.target)) return (await import('./bucket-output.ts')).bucketOutput(context, request);
-  requireLocalPath(request.target, request.option, 'a local path or s3://BUCKET/KEY');
+  requireLocalPath(request.target, request.option, 'a local path, or an address in a bucket: s3://, gs:// or az://');
   return diskOutput(request, context.world.cwd, context.scratch);
 }
 

@@ -53,7 +53,7 @@ export const splitSchema = z
         test: splitSource('test'),
       })
       .optional()
-      .describe('A separate source for each split. In a bucket, these are s3: folders in `source`.'),
+      .describe('A separate source for each split. In a bucket, these are folders in `source`.'),
   })
   .describe(
     'Train/validation/test split: either deterministic by the hash of the sample ID and stratified by class ' +
@@ -74,7 +74,7 @@ export const dataSchema = z
     source: source(
       'Path or URL of the dataset: a folder with one subfolder per class, tar shards, or a CSV/JSONL file of ' +
         'labeled files or texts (docs/data.md). A language model accepts any folder, table or file of texts. ' +
-        'Remote sources are s3://BUCKET/KEY, or the URL of a table or tar file. The path is relative to the job ' +
+        'Remote sources are s3://BUCKET/KEY (also gs:// and az://), or the URL of a table or tar file. The path is relative to the job ' +
         "file, and paths inside a table are relative to the table's folder.",
       'file:PATH, example:NAME, s3://BUCKET/KEY or https://HOST/LIST.csv',
     ),

@@ -17,7 +17,7 @@ export const inputSchema = z
 export const weightsSchema = oneOf({
   source: z
     .string()
-    .regex(/^(file|example|s3|gs|az|https?):.+$/, 'expected file:PATH, example:NAME, s3:, http: or https:')
+    .regex(/^(file|example|s3|gs|az|https?):.+$/, 'expected file:PATH, example:NAME, s3:, gs:, az:, http: or https:')
     .describe(
       'A Keras, safetensors or tfjs layers-model file. Layers are matched by name; builtin:resnet50 also accepts ' +
         "torchvision's names. Append `#sha256=…` to an http(s): or s3://BUCKET/KEY URL to verify the download. " +

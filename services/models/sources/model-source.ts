@@ -66,7 +66,7 @@ export interface OpenOptions extends WithDownloadListener, HubOptions {
   readonly cacheDirectory?: string | undefined;
   /** Set to false to prevent digests from being written to the cache folder. */
   readonly keepsDigests?: boolean | undefined;
-  /** Credentials and endpoint for s3: sources. Public AWS buckets work without them. */
+  /** Credentials and endpoint for buckets. Public AWS buckets work without them. */
   readonly s3?: S3Environment | undefined;
   /** Sample shape, for a model with dynamic dimensions. Image models use the last three numbers. */
   readonly inputShape?: readonly number[] | undefined;

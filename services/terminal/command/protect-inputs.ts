@@ -23,7 +23,7 @@ export interface Destination {
   readonly isForeign?: boolean;
 }
 
-/** Files, folders and s3:// addresses. A function is called only if a file is at risk, because listing can be slow. */
+/** Files, folders and bucket addresses. A function is called only if a file is at risk, because listing can be slow. */
 export type Inputs = Iterable<string> | (() => Promise<Iterable<string>>);
 
 /** Throws OutputConflict. */

@@ -18,7 +18,7 @@ export interface World {
   readonly command: string;
   /** The cache folder, whose contents can be recomputed or downloaded again. */
   readonly cacheDirectory: string;
-  /** Settings and credentials for s3: sources. */
+  /** Settings and credentials for buckets. */
   readonly s3: S3Environment;
   /** Settings and credentials for hf: sources. */
   readonly hub: HubEnvironment;
