@@ -101,7 +101,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const warning = readOnly ?? cacheWarning(prepared, cache);
   const plan = planWithOptions(prepared, text, { ...options, history, cacheWarning: warning });
   const isContinued = plan.earlierJob?.isResumed === true;
-  const { uid, ...claimed } = await claim(options, prepared);
+  const { uid, isFinished, ...claimed } = await claim(options, prepared);
   room?.clear();
   // A restarted coordinator reads the saved job file, which must therefore follow corrections and moved datasets.
   if (isNew || !takeOver) await writeSavedJob(out, text, prepared, changes, options.stagesSince);
@@ -134,6 +134,8 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
     },
     // Called once this coordinator owns the job, and therefore the output folder.
     async taken() {
+      // A finished folder has no checkpoints, so the next job must never mistake it for one to continue.
+      if (isFinished) return;
       if (!isOurs) await mark(process.pid, 'Running');
       isOurs = true;
     },
@@ -234,13 +236,13 @@ async function claim(options: ServeOptions, { job, jobDigest, plan }: PreparedJo
   const { out, resume, takeOver, launched, overwrite, newUid } = options;
   if (resume || takeOver) {
     // Without a launcher (on Kubernetes), compare-and-set on the job's JetStream key decides which coordinator owns it.
-    const { uid, name } = takeOver && !launched ? await requireJobMarker(out) : await reclaimOutput(out);
-    return { uid, name, jobDigest };
+    const { uid, name, state } = takeOver && !launched ? await requireJobMarker(out) : await reclaimOutput(out);
+    return { uid, name, jobDigest, isFinished: state === 'Succeeded' };
   }
   const claimed = { uid: newUid(), name: job.name, jobDigest };
   // The marker keeps an earlier job's uid until its state is in the broker, so that a restart continues that job again.
   if (!plan.earlierJob?.isResumed) await claimOutput(out, { ...claimed, overwrite });
-  return claimed;
+  return { ...claimed, isFinished: false };
 }
 
 /**

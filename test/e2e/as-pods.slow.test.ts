@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { access } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -82,14 +82,17 @@ describe('a job whose processes are started separately, as in Kubernetes pods', 
     assert.deepEqual([ended.state, trainer.exitCode], ['Succeeded', null]);
     // The state needed only for resuming is deleted once the folder is marked as finished. The next coordinator must
     // work without it.
-    const { blobs } = resultFiles(path.join(folder, 'out'));
+    const { blobs, jobMark } = resultFiles(path.join(folder, 'out'));
     const deadline = performance.now() + timeoutMilliseconds;
     while (existsSync(blobs) && performance.now() < deadline) await delay(20);
     assert.equal(existsSync(blobs), false, 'a finished job keeps no training states');
     second.kill('SIGKILL');
     await second.exit;
     const third = coordinator('job-1');
-    const again = await statusWhen(address, () => true);
+    const marked = new Set<string>();
+    const watching = setInterval(() => marked.add(JSON.parse(readFileSync(jobMark, 'utf8')).state), 1);
+    const again = await statusWhen(address, () => true).finally(() => clearInterval(watching));
+    assert.deepEqual([...marked], ['Succeeded'], 'a coordinator that is killed now must leave a finished folder');
     assert.deepEqual([again.state, again.weightsDigest], ['Succeeded', ended.weightsDigest]);
     for (const child of [third, trainer]) child.kill('SIGTERM');
     assert.deepEqual(await Promise.all([third.exit, trainer.exit]), [0, 0]);
