@@ -81,8 +81,8 @@ export interface JobPlan extends BadSampleLimit {
   /** Maximum bytes per chunk when the training state is transferred to a trainer that lacks it. */
   readonly transferPartBytes: number;
   /**
-   * The calibration fitted on the validation set after training: temperature scaling or thresholds.
-   * Absent if the job needs neither.
+   * The calibration fitted on the validation set after training: thresholds, or temperature scaling followed by any
+   * thresholds. Absent if the job needs neither.
    */
   readonly calibrate?: 'temperature' | 'thresholds';
   /** A sentence on the time that unfreezing takes, and how to skip it. */

@@ -2,6 +2,7 @@
 
 import { viewCount } from '@thaw/tasks/modalities/test-views.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
+import { tunesThresholds } from '@thaw/tasks/tunes-thresholds.ts';
 import type { JobPlan } from './job-plan.ts';
 import type { ResolvedJob } from './resolved-job.ts';
 
@@ -16,5 +17,5 @@ export function totalTestViews(job: ResolvedJob, samples: JobPlan['samples']): n
 
 /** Whether a temperature or thresholds are fitted on the validation set. */
 export function fitsOnValidation({ task, output }: ResolvedJob): boolean {
-  return output.calibrate !== 'none' || objectiveOf(task).evaluation.thresholds !== undefined;
+  return output.calibrate !== 'none' || tunesThresholds(objectiveOf(task), Number.POSITIVE_INFINITY);
 }

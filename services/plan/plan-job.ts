@@ -20,6 +20,7 @@ import type { JobPlan } from '@thaw/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { jobSettingsDigest } from '@thaw/job/settings-digests.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
+import { tunesThresholds } from '@thaw/tasks/tunes-thresholds.ts';
 import type { TrainableModel } from './build-model.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import type { PreviousClassifier } from './previous-task.ts';
@@ -83,8 +84,8 @@ export function planJob(parts: RunParts, warnings: readonly string[]): PreparedJ
     weights: job.output.weights,
     snapshotSeconds: job.snapshot.everySeconds,
     transferPartBytes,
+    ...(tunesThresholds(objectiveOf(job.task), samples.validation) && { calibrate: 'thresholds' }),
     ...(job.output.calibrate !== 'none' && { calibrate: job.output.calibrate }),
-    ...(hasThresholds(job) && { calibrate: 'thresholds' }),
     ...(warnings.length > 0 && { warnings: warnings.map(boundedText) }),
   };
 }
@@ -119,9 +120,4 @@ export function sampleCounts({ sets }: DataManifest): PreparedJob['plan']['sampl
     test: test.ids.length,
     ...(retention && { retention: retention.ids.length }),
   };
-}
-
-function hasThresholds({ task }: Pick<ResolvedJob, 'task'>): boolean {
-  const { thresholds, confidenceThreshold } = objectiveOf(task).evaluation;
-  return thresholds !== undefined || confidenceThreshold !== undefined;
 }

@@ -27,7 +27,7 @@ export function predictCommand(world: World): Command {
     .option('--context <text>', 'question answering: the context, instead of a file')
     .option(
       '--draw <folder>',
-      'write images with the predicted objects or masks drawn on them, or an HTML player for action segments',
+      'write images with the predicted objects or masks drawn on them, or an HTML player for action segments and timelines',
     )
     .option('--masks <folder>', 'write PNG masks with a class or instance index per pixel')
     .option(

@@ -15,6 +15,7 @@ import type { ClassifierMetrics, EpochRecord, Metrics } from '@thaw/tasks/evalua
 import { noSums } from '@thaw/tasks/evaluation/step-metrics.ts';
 import { crossEntropies, retentionOf } from '@thaw/tasks/objectives/classification/metrics.ts';
 import { bestTemperature } from '@thaw/tasks/objectives/classification/temperature.ts';
+import { tunesThresholds } from '@thaw/tasks/tunes-thresholds.ts';
 import { describeDivergence } from './checkpoints/divergence.ts';
 import { issueDirective } from './membership/directive.ts';
 import { fail, failWith } from './membership/failing.ts';
@@ -30,6 +31,7 @@ import { emptyValidation, leftOutIn, testLeak } from './stages/near-duplicates.t
 import {
   afterJudgment,
   afterLastStage,
+  chooseThresholds,
   continueAfterEpoch,
   continueAfterRanking,
   enterNextStage,
@@ -364,7 +366,9 @@ function onTemperatureFitted(
 ): Decision {
   const sums = summed(results);
   const calibration = { temperature: bestTemperature(crossEntropies(sums, temperatures)), samples: sums.count };
-  return test(record({ ...state, calibration }, now, { kind: 'calibrated', ...calibration }));
+  const calibrated = record({ ...state, calibration }, now, { kind: 'calibrated', ...calibration });
+  const { objective } = evaluatedModel(state.plan, 'validation');
+  return tunesThresholds(objective, sums.count) ? chooseThresholds(calibrated) : test(calibrated);
 }
 
 function onThresholds(state: JobState, results: readonly Result[]): Decision {

@@ -68,13 +68,15 @@ export function evaluationOf(
     labels: names,
     thresholds,
     confidenceThreshold,
-  }: Pick<TrainedModel, 'task' | 'graph' | 'labels' | 'thresholds' | 'confidenceThreshold'>,
+    temperature = 1,
+  }: Pick<TrainedModel, 'task' | 'graph' | 'labels' | 'thresholds' | 'confidenceThreshold'> & { temperature?: number },
   { ids, regions, badSamples }: Pick<LabeledSamples, 'ids' | 'regions'> & { readonly badSamples: readonly BadSample[] },
 ): Evaluation {
   const { evaluation } = objectiveOf(task);
   const sums = sumEvaluated([evaluated]);
   const { count: nearDuplicates } = nearDuplicatesIn(sums);
-  const model = { ...modelOutput(graph), thresholds, confidenceThreshold };
+  // A calibrated model's threshold does not apply to the unscaled probabilities that are evaluated.
+  const model = { ...modelOutput(graph), thresholds, ...(temperature === 1 && { confidenceThreshold }) };
   return {
     ...evaluation.metrics(sums, model),
     ...evaluation.details(sums, { ...model, names, ids, ...(regions && { regions }) }),

@@ -13,13 +13,12 @@ import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
+import { durationRatioMax } from '../process/recordings.ts';
 import { downloadKey } from './input-downloads.ts';
 import { fileOrRange, type NamedFile } from './named-file.ts';
 
 export type ClipModel = Pick<TrainedModel, 'task' | 'preprocessing' | 'clipSeconds' | 'testViews'>;
 
-/** A video counts as long beyond this multiple of the training clips' duration. */
-const durationRatioMax = 3;
 /** The duration per segment that is assumed if a model does not record it: that of Kinetics clips. */
 const assumedSeconds = 10;
 /** The time that one frame of a uniform sample represents. */
@@ -35,11 +34,12 @@ export async function watchVideoLengths(
   { world, buckets, downloads }: InferenceContext,
   samples: readonly NamedFile[],
   model: ClipModel,
+  dividesVideos = false,
 ): Promise<void> {
   for (const { name, file, timeRange } of samples)
     if (isFrameFolder(file))
       rejectAssumedRate({ location: name, preprocessing: model.preprocessing, hasTimeRanges: timeRange !== undefined });
-  if (modalityOf(model.task) !== clipModality) return;
+  if (modalityOf(model.task) !== clipModality || dividesVideos) return;
   const { clipDecoding } = await import('@thaw/tasks/modalities/clips/clip-decoding.ts');
   let hasWarned = false;
   const check = ({ name, timeRange }: NamedFile, end: FileSeconds | undefined): void => {

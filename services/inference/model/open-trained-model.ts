@@ -66,7 +66,7 @@ export interface TrainedModel {
   readonly temperature: number;
   /** Per-label decision thresholds in output order. Only multi-label models have them. */
   readonly thresholds?: readonly number[] | undefined;
-  /** A detector's tuned confidence threshold; absent if none was tuned. */
+  /** The score below which a detection is dropped, or a classifier's prediction is unknown; absent if none was tuned. */
   readonly confidenceThreshold?: number | undefined;
 }
 

@@ -14,6 +14,7 @@ import { type DeviceChoice, prepareDevice } from '../model/device-choice.ts';
 import { threadsOf } from '../model/model-processes.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { Inference } from '../process/inference-process.ts';
+import { windowSecondsOf } from '../process/recordings.ts';
 import type { Localizer } from './localizer.ts';
 import { type Predicting, prepareInputs } from './model-inputs.ts';
 import { inputsPerRequest, predictSamples, type SamplePrediction, undecodedWarnings } from './predict-samples.ts';
@@ -59,7 +60,7 @@ export async function runInferenceSession(
   const { task, graph, weights, temperature, testViews, loss } = result;
   const { engine, gpus, env } = await prepareDevice(session.device, world);
   downloads.expect(samples);
-  await watchVideoLengths(context, samples, result);
+  await watchVideoLengths(context, samples, result, windowSecondsOf(result) !== undefined);
   const { compile } = session.device;
   const inputs = samples.reduce((sum, { rows }) => sum + rows.length, total - files.length);
   const isUnbatched = !modalityOf(task).windows && inputs <= fewRowsMax && !compile;
@@ -92,7 +93,8 @@ export async function runInferenceSession(
     }
   };
   ending.throwIfAborted();
-  const lending = { ...model, compileMode, isBrief: isUnbatched, isExact: !isUnbatched, lend: downloads.lend };
+  const mode = { compileMode, isBrief: isUnbatched, isExact: !isUnbatched };
+  const lending = { ...model, ...mode, clipSeconds: result.clipSeconds, lend: downloads.lend };
   const processes = gpus > 0 || isUnbatched ? 1 : predictionProcesses(result, samples.length);
   await withPredictionPool({ model: lending, processes, env, ending }, work).finally(progress.clear);
 }

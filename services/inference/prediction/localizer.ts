@@ -18,6 +18,7 @@ import { isSameDestination } from '@thaw/terminal/command/protect-inputs.ts';
 import { fileOrRange, localAccess, type NamedFile, sampleBytes } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { SampleLocation } from '../process/messages.ts';
+import { classifiesRecordings } from '../process/recordings.ts';
 
 export interface LocalizationOptions {
   /** Folder for annotated images, or for the page of action segments. */
@@ -128,7 +129,12 @@ const appliesTo: Readonly<Record<keyof LocalizationOptions, (rules: LabelRules) 
 
 /** Whether an option applies to this task. */
 export function optionApplies(option: keyof LocalizationOptions, task: TaskName): boolean {
-  return appliesTo[option](labelRulesOf(task));
+  return appliesTo[option](labelRulesOf(task)) || (option === 'draw' && drawsSegments(task));
+}
+
+/** Whether --draw writes a page of segments instead of images. */
+export function drawsSegments(task: TaskName): boolean {
+  return modalityOf(task).windows !== undefined || classifiesRecordings(task);
 }
 
 function requireApplicable(options: LocalizationOptions, task: TaskName): void {

@@ -12,7 +12,7 @@ import { type NamedFile, sampleInputOf } from '../inputs/named-file.ts';
 import { pretokenizedSettings, tokenizeSequences } from '../inputs/tokenize-sequences.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { Inference } from '../process/inference-process.ts';
-import type { Prediction, SampleInput, UndecodedRange } from '../process/messages.ts';
+import type { ClassifiedWindow, Prediction, SampleInput, UndecodedRange } from '../process/messages.ts';
 import { identityPlacement } from './word-context.ts';
 
 export interface InputSample extends NamedFile {
@@ -89,6 +89,8 @@ export interface SampleOutputs {
   readonly cut?: CutText | undefined;
   /** Set if parts of a long video could not be decoded. */
   readonly undecoded?: readonly UndecodedRange[];
+  /** Set for a long recording. */
+  readonly timeline?: readonly ClassifiedWindow[];
 }
 
 /** Yields model outputs in sample order. `inputsPerRequest` is the number of inputs per request, one block by default. */
@@ -105,14 +107,16 @@ export async function* computeOutputs(
     let reason = '';
     let cut: CutText | undefined;
     let undecoded: SampleOutputs['undecoded'];
+    let timeline: SampleOutputs['timeline'];
     for (const _ of sample.rows) {
       const { value: prediction } = await predictions.next();
       if (prediction?.kind === 'predicted') {
         outputs.push(prediction.outputs);
-        ({ cut, undecoded } = prediction);
+        ({ cut, undecoded, timeline } = prediction);
       } else reason = prediction?.reason ?? 'has no prediction';
     }
-    yield { sample, outputs: reason === '' ? joined(outputs) : null, reason, cut, ...(undecoded && { undecoded }) };
+    const ofVideo = { ...(undecoded && { undecoded }), ...(timeline && { timeline }) };
+    yield { sample, outputs: reason === '' ? joined(outputs) : null, reason, cut, ...ofVideo };
   }
 }
 

@@ -31,7 +31,7 @@ import type { OutputFile } from '../outputs/output-file.ts';
 import { protectInferenceInputs } from '../outputs/protect-inference-inputs.ts';
 import { journalEnding, ResultJournal } from '../outputs/result-journal.ts';
 import { runInferenceSession } from './inference-session.ts';
-import { createLocalizer } from './localizer.ts';
+import { createLocalizer, drawsSegments } from './localizer.ts';
 import { csvDestinations, drawingDestinations, errorsSuffix } from './prediction-destinations.ts';
 import { PredictionView, type SavedPrediction, type ViewOptions } from './prediction-view.ts';
 import { type NamedPrediction, predictionsCsv } from './predictions-csv.ts';
@@ -66,7 +66,7 @@ export async function predictInputs(
   const drawings = await drawingDestinations(context, result, options, samples);
   await protectInferenceInputs(context, [...tables, ...drawings], { model: out, names });
   for (const destination of [...tables, ...drawings]) protectForeignFile(destination);
-  const imageFolders = modalityOf(result.task).windows ? [] : [options.draw, options.masks].flatMap((one) => one || []);
+  const imageFolders = drawsSegments(result.task) ? [] : [options.draw, options.masks].flatMap((one) => one || []);
   if (imageFolders.length > 0) for (const destination of drawings) await claimDrawings(destination);
   downloads.expect(samples);
   const view = new PredictionView(world, result, options);
@@ -192,7 +192,8 @@ async function* csvRows(
     yield saved.map(([sample, { segments, ...row }]) => ({
       ...row,
       ...cellsOf(sample),
-      video: segments && { ...sample, moments: segments },
+      // A classifier keeps one row per sample.
+      video: segments && !('label' in row.fields) ? { ...sample, moments: segments } : undefined,
     }));
 }
 

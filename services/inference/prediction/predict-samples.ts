@@ -13,6 +13,7 @@ import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { UndecodedRange } from '../process/messages.ts';
 import type { Localizer } from './localizer.ts';
 import { computeOutputs, type InputSample, type Predicting, windowContext } from './model-inputs.ts';
+import { timelineOf, withTimeline } from './timeline.ts';
 import { identityPlacement, wordContext } from './word-context.ts';
 
 export interface Answering {
@@ -23,9 +24,11 @@ export interface Answering {
   readonly access?: SampleAccess;
 }
 
-/** Returns the postprocessing context of a multi-label model, or undefined for other models. */
-function thresholdContext({ graph, thresholds }: TrainedModel): PredictionContext | undefined {
-  return thresholds && { ...modelOutput(graph), size: identityPlacement, placement: identityPlacement, thresholds };
+/** Returns the postprocessing context of a model with thresholds, or undefined for other models. */
+function thresholdContext({ graph, thresholds, confidenceThreshold }: TrainedModel): PredictionContext | undefined {
+  if (!thresholds && confidenceThreshold === undefined) return undefined;
+  const placed = { size: identityPlacement, placement: identityPlacement };
+  return { ...modelOutput(graph), ...placed, thresholds, scoreMin: confidenceThreshold };
 }
 
 export type SamplePrediction =
@@ -55,13 +58,11 @@ export async function* predictSamples(
   onProgress: (done: number, total: number) => void = () => undefined,
 ): AsyncGenerator<SamplePrediction> {
   const { predictions: rule } = objectiveOf(result.task);
-  for await (const { sample, outputs, reason, cut, undecoded } of computeOutputs(
-    samples,
-    inference,
-    onProgress,
-    inputsPerRequest(result),
-  )) {
+  for await (const found of computeOutputs(samples, inference, onProgress, inputsPerRequest(result))) {
+    const { sample, reason, cut, undecoded } = found;
     const { name, windows } = sample;
+    const timeline = found.timeline && timelineOf(found.timeline, result);
+    const outputs = timeline?.outputs ?? found.outputs;
     if (!outputs) {
       yield { sample, prediction: null, reason };
       continue;
@@ -71,7 +72,8 @@ export async function* predictSamples(
       : ((await regions?.seen(sample, outputs)) ??
         (await wordContext(result, sample, access)) ??
         thresholdContext(result));
-    const prediction = rule.format(name, outputs, result.labels, seen);
+    const formatted = rule.format(name, outputs, result.labels, seen);
+    const prediction = timeline ? withTimeline(formatted, timeline) : formatted;
     const fields = { ...prediction.fields, ...(cut && { cut }), ...(undecoded && { undecoded }) };
     yield { sample, prediction: { ...prediction, fields }, outputs, ...(seen && { seen }), cut, undecoded };
   }

@@ -5,14 +5,13 @@ import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { isUnedited } from '@thaw/datasets/own-outputs/output-marks.ts';
 import { mountedPath } from '@thaw/datasets/storage/mounts.ts';
-import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { isDevice } from '@thaw/terminal/command/local-paths.ts';
 import type { Destination } from '@thaw/terminal/command/protect-inputs.ts';
 import type { InferenceContext } from '../inference-context.ts';
 import type { InputPart } from '../inputs/input-parts.ts';
 import type { NamedFile } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
-import { type LocalizationOptions, uniqueNames } from './localizer.ts';
+import { drawsSegments, type LocalizationOptions, uniqueNames } from './localizer.ts';
 import { segmentFiles } from './prediction-view.ts';
 
 /** Appended to the name of a part's CSV file for the list of its unreadable samples. */
@@ -38,7 +37,7 @@ export async function drawingDestinations(
   { draw, masks }: LocalizationOptions,
   samples: readonly NamedFile[],
 ): Promise<Destination[]> {
-  if (draw && modalityOf(task).windows) {
+  if (draw && drawsSegments(task)) {
     const { table, page } = segmentFiles(draw);
     return [{ option: '--draw', writes: [table, page], isForeign: await isForeignTable(context, table) }];
   }

@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
-import { plural } from '@thaw/common/text/number-text.ts';
+import { plural, timeText } from '@thaw/common/text/number-text.ts';
 import { markTable } from '@thaw/datasets/own-outputs/mark-file.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
 import { segmentsPage } from '@thaw/pages/actions/segments-page.ts';
@@ -19,6 +19,7 @@ import { supportsColor } from '@thaw/terminal/view-mode.ts';
 import { writeLines, writeText } from '@thaw/terminal/write-text.ts';
 import { fileOrRange, type NamedFile } from '../inputs/named-file.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
+import { classifiesRecordings } from '../process/recordings.ts';
 import type { LocalizationOptions } from './localizer.ts';
 import { bestScoreText, type FilePrediction, lowConfidenceHint, nothing, predictionTable } from './prediction.ts';
 import type { NamedPrediction } from './predictions-csv.ts';
@@ -61,7 +62,8 @@ export class PredictionView {
   }
 
   addRow(row: FilePrediction): void {
-    const showsAll = row.moments || objectiveOf(this.#result.task).predictions.showsAll;
+    const { task } = this.#result;
+    const showsAll = modalityOf(task).windows || objectiveOf(task).predictions.showsAll;
     this.#rows.push(showsAll ? row : { ...row, shown: row.shown.slice(0, this.#options.top) });
   }
 
@@ -72,7 +74,11 @@ export class PredictionView {
     if (draw !== undefined && this.#videos.length > 0) {
       const page = await writeSegments(path.resolve(world.cwd, draw), this.#videos, this.#result);
       writeText(world.stderr, `view the action segments in ${plainText(shownPath(world, page))}\n`);
-    }
+    } else if (draw !== undefined && classifiesRecordings(this.#result.task))
+      writeText(
+        world.stderr,
+        '--draw: nothing to draw; only a video much longer than the training clips has a timeline\n',
+      );
     this.printTable();
   }
 
@@ -80,9 +86,11 @@ export class PredictionView {
     const [rows, { stdout, stderr }, { top, score }] = [this.#rows.splice(0), this.#world, this.#options];
     if (rows.length === 0) return;
     const { predictions: rule, evaluation } = objectiveOf(this.#result.task);
-    const lines = detailedPredictionLines(rows, supportsColor(stdout));
+    const isClassifier = classifiesRecordings(this.#result.task);
+    const lines = isClassifier ? null : detailedPredictionLines(rows, supportsColor(stdout));
     if (lines) writeLines(stdout, lines);
     else writeText(stdout, predictionTable(rows, { ...rule, top, columns: columnsOf(stdout) }));
+    if (isClassifier) writeLines(stdout, rows.flatMap(timelineLines));
     const scoreMin = score ?? this.#result.confidenceThreshold ?? evaluation.confidenceThreshold?.fallback;
     if (scoreMin !== undefined) writeText(stderr, lowConfidenceHint(rows, scoreMin));
   }
@@ -121,6 +129,14 @@ function segmentLines(video: FilePrediction): Line[] {
   const { name, shown } = video;
   const found = shown.length > 0 ? shown : [[nothing, bestScoreText(video)] as const];
   return [[span(name, 'bold')], ...found.map(([prediction, score]) => [span(`  ${prediction}  `), span(score, 'dim')])];
+}
+
+/** Lists the segments of a classifier's long recording, after an empty line. */
+function timelineLines({ name, moments = [] }: FilePrediction): Line[] {
+  const shown = moments.map(
+    (one) => [`${timeText(one.start)} to ${timeText(one.end)} ${one.class}`, one.score.toFixed(2)] as const,
+  );
+  return shown.length > 0 ? [[], ...segmentLines({ name, shown })] : [];
 }
 
 /** Writes action segments as a video player page and a CSV file, and returns the page's path. Throws StorageFailed. */

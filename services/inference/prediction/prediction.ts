@@ -12,6 +12,7 @@ const fileWidthMin = 20;
 const labelWidthMin = 8;
 const percentWidth = '100.0 %'.length;
 const gap = '  ';
+const unknownMark = `${gap}unknown`;
 
 /** The placeholder for a sample without detections or labels. */
 export const nothing = '(nothing)';
@@ -38,7 +39,7 @@ export function lowConfidenceHint(predictions: readonly FilePrediction[], scoreM
 type Headed = Pick<PredictionFormat, 'headings' | 'showsAll'>;
 
 /**
- * Formats one line per file: its name and the `top` labels with their probabilities. Fits `columns` as long as the
+ * Formats one line per file: its name and the `top` labels with their probabilities, and `unknown` if that applies. Fits `columns` as long as the
  * labels stay readable.
  */
 export function predictionTable(
@@ -47,13 +48,14 @@ export function predictionTable(
 ): string {
   const shown = predictions.map((one) => ({
     name: plainText(one.name),
+    mark: one.isUnknown ? unknownMark : '',
     ranked:
       one.shown.length > 0 ? one.shown.slice(0, showsAll ? undefined : top) : [[nothing, bestScoreText(one)] as const],
   }));
   const pairs = shown.reduce((most, { ranked }) => Math.max(most, ranked.length), 0);
   const names = ['file', ...shown.map(({ name }) => name)];
   const labels = [headings[0]?.[0] ?? '', ...shown.flatMap(({ ranked }) => ranked.map(([label]) => plainText(label)))];
-  const fixedWidth = pairs * (2 * gap.length + percentWidth);
+  const fixedWidth = pairs * (2 * gap.length + percentWidth) + widest(shown.map(({ mark }) => mark));
   const forLabels = columns - Math.min(widest(names), fileWidthMin) - fixedWidth;
   const labelWidth = Math.min(widest(labels), Math.max(labelWidthMin, Math.floor(forLabels / Math.max(1, pairs))));
   const nameWidth = Math.min(widest(names), Math.max(fileWidthMin, columns - fixedWidth - pairs * labelWidth));
@@ -73,11 +75,12 @@ export function predictionTable(
   );
   return [
     line('file', header),
-    ...shown.map(({ name, ranked }) =>
-      line(
-        name,
-        ranked.map(([label, score]) => [plainText(label), score] as const),
-      ),
+    ...shown.map(
+      ({ name, ranked, mark }) =>
+        line(
+          name,
+          ranked.map(([label, score]) => [plainText(label), score] as const),
+        ) + mark,
     ),
     '',
   ].join('\n');

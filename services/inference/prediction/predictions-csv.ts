@@ -2,6 +2,7 @@
 
 import { type Cell, csvLines } from '@thaw/common/text/csv-text.ts';
 import type { Fields } from '@thaw/common/text/parsed-fields.ts';
+import type { PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';
 import { segmentColumns, segmentRows, type VideoPrediction } from './segments-csv.ts';
 
 export interface NamedPrediction {
@@ -60,6 +61,8 @@ function cellsOf(fields: Fields): (readonly [string, Cell])[] {
   return Object.entries(fields).flatMap(([name, value]): (readonly [string, Cell])[] => {
     // Multiple labels share one cell, in the format that Thaw reads.
     if (Array.isArray(value) && name === 'labels') return [[name, value.join('|')]];
+    if (Array.isArray(value) && name === 'moments') return [[name, value.map(momentText).join('|')]];
+    if (Array.isArray(value) && name === 'undecoded') return [[name, value.map(rangeText).join('|')]];
     if (Array.isArray(value) && name === 'points') return value.flatMap(keypointCells);
     // A run-length encoded mask is too long for a cell.
     if (name === 'segmentation') return [];
@@ -67,6 +70,14 @@ function cellsOf(fields: Fields): (readonly [string, Cell])[] {
     if (value === null || typeof value !== 'object') return [[name, value as Cell]];
     return Object.entries(value).map(([inner, one]) => [`${name}: ${inner}`, one as Cell]);
   });
+}
+
+function rangeText({ start, end }: Pick<PredictedSegment, 'start' | 'end'>): string {
+  return `${start.toFixed(2)}-${end.toFixed(2)}`;
+}
+
+function momentText(moment: PredictedSegment): string {
+  return `${rangeText(moment)} ${moment.class}`;
 }
 
 function keypointCells({ name, ...numbers }: Fields): (readonly [string, Cell])[] {

@@ -15,7 +15,9 @@ import type { InferenceModel, SampleInput } from './messages.ts';
 import { type DecodedView, type Framings, type LocalSample, sampleViews, type ViewQueue } from './read-sample-input.ts';
 import type { SizedModel } from './sized-models.ts';
 
-export interface DecodingOptions extends Pick<InferenceModel, 'task' | 'preprocessing'> {
+export interface DecodingOptions
+  extends Pick<InferenceModel, 'task' | 'preprocessing'>,
+    Pick<LocalSample, 'secondsMax'> {
   readonly framings: Framings;
 }
 
@@ -26,7 +28,7 @@ export function decodingPool(
   options: DecodingOptions,
   { blockSize, reader }: SizedModel,
 ): (samples: readonly SampleInput[]) => ViewQueue {
-  const { task, framings } = options;
+  const { task, framings, secondsMax } = options;
   const { threads, decoders, blocksAhead } = loaderLayout({
     modality: modalityOf(task),
     cores: usableCpuCores(),
@@ -40,7 +42,7 @@ export function decodingPool(
   );
   let decoded = 0;
   const decode = async (sample: LocalSample): Promise<DecodedView[]> => {
-    const reply = await (workers[decoded++ % threads] as (typeof workers)[number])(sample);
+    const reply = await (workers[decoded++ % threads] as (typeof workers)[number])({ ...sample, secondsMax });
     if ('code' in reply) throw new ThawError(errorCodeOf(reply.code), reply.message);
     return reply.views;
   };

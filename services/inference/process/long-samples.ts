@@ -98,7 +98,7 @@ async function readWindow(reader: RowReader, sample: Sample): Promise<Window> {
 }
 
 /** Appends a range rounded to milliseconds, or extends the last one if the range continues it. */
-function addRange(ranges: UndecodedRange[], range: UndecodedRange): void {
+export function addRange(ranges: UndecodedRange[], range: UndecodedRange): void {
   const [start, end] = [range.start, range.end].map((time) => Number(time.toFixed(3))) as [number, number];
   const last = ranges.at(-1);
   if (last?.end === start && last.concealed === range.concealed) ranges[ranges.length - 1] = { ...last, end };

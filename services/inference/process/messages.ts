@@ -50,6 +50,8 @@ export interface InferenceModel {
   readonly temperature: number;
   /** Test-time augmentation: the views whose outputs are averaged; absent for a single view. */
   readonly testViews?: TestViews | undefined;
+  /** The typical duration of the training clips. With it, a much longer video is classified in windows. */
+  readonly clipSeconds?: number | undefined;
   readonly engine: EngineKind;
   /** 1 to run on the first visible GPU; default 0. */
   readonly gpus?: number;
@@ -96,6 +98,13 @@ export interface UndecodedRange {
   readonly concealed: boolean;
 }
 
+/** A window of a long recording, in seconds, with its class probabilities. */
+export interface ClassifiedWindow {
+  readonly start: number;
+  readonly end: number;
+  readonly outputs: Float32Array;
+}
+
 /** The prediction for one sample, or why it could not be read. */
 export type Prediction =
   /** The model's outputs for the sample, [outputs]. `cut` is set if a text was truncated to the sequence length. */
@@ -105,6 +114,8 @@ export type Prediction =
       readonly cut?: CutText;
       /** Set if parts of a long video could not be decoded. */
       readonly undecoded?: readonly UndecodedRange[];
+      /** The readable windows of a long recording, in order. `outputs` is their mean. */
+      readonly timeline?: readonly ClassifiedWindow[];
     }
   | { readonly kind: 'unreadable'; readonly reason: string };
 

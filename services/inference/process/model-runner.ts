@@ -26,7 +26,8 @@ import type {
   SampleInput,
   TextRequest,
 } from './messages.ts';
-import { readViews, withContent } from './read-sample-input.ts';
+import { type DecodedView, decodeViews, readViews, withContent } from './read-sample-input.ts';
+import { durationRatioMax, predictRecording, windowSecondsOf, windowsOf } from './recordings.ts';
 import { openSizedModels, type SizedModel, type SizedModels } from './sized-models.ts';
 
 /**
@@ -71,6 +72,11 @@ interface BatchShape {
 /** `block` may have fewer or shorter rows than the shape. */
 type Batch = BatchShape & { readonly block: readonly FullLengthRow[] };
 
+interface WindowOptions extends Pick<LongSamples, 'notify'> {
+  /** The low-latency batch sizes; null uses full blocks. */
+  readonly sizes: readonly number[] | null;
+}
+
 /** Opens a model, once in a process. Throws SetupMissing or EngineUnavailable. */
 export async function openModel({ weights, ...model }: InferenceModel): Promise<ModelRunner> {
   const { graph, preprocessing: settings, temperature, testViews, task, threads = 1, gpus = 0, isBrief } = model;
@@ -83,8 +89,27 @@ export async function openModel({ weights, ...model }: InferenceModel): Promise<
   const job = { task, model: { preprocessing: settings }, data: { augment: [] }, train: { seed: 0 } };
   const framings = framingsOf(testViews);
   const feedsGpu = gpus > 0 && !modalityOf(task).canBeInline;
-  const enqueue = feedsGpu ? decodingPool({ task, preprocessing: settings, framings }, usual) : null;
+  const windowSeconds = windowSecondsOf(model);
+  const secondsMax = windowSeconds && durationRatioMax * windowSeconds;
+  const enqueue = feedsGpu ? decodingPool({ task, preprocessing: settings, framings, secondsMax }, usual) : null;
   let batchSizes: readonly number[] = [1];
+  /** `views` has all views of whole samples. */
+  const perSample = <T>(views: readonly T[]): T[][] =>
+    Array.from({ length: views.length / framings.length }, (_, i) =>
+      views.slice(i * framings.length, (i + 1) * framings.length),
+    );
+  const predictInWindows = async (sample: SampleInput, end: number, { sizes, notify }: WindowOptions) => {
+    const found = await withContent(models, sample, (source, { start } = { start: 0 }) =>
+      predictRecording(windowsOf({ start, end }, windowSeconds ?? end), {
+        batchSize: usual.blockSize,
+        decode: (timeRange) => decodeViews({ opensFiles: true, read: models.read }, { source, timeRange }, framings),
+        predict: (batch) =>
+          perSample(predict(models, batch.flat(), sizes)).map((views) => meanPrediction(views, temperature)),
+        onProgress: (done, total) => notify({ kind: 'progress', phase: 'features', done, total }),
+      }),
+    );
+    return typeof found === 'string' ? ({ kind: 'unreadable', reason: found } as const) : found;
+  };
   return {
     engineClass: engine.engineClass,
     async prepare() {
@@ -103,10 +128,17 @@ export async function openModel({ weights, ...model }: InferenceModel): Promise<
       const readBatchSize = models.hasVariableSize ? textsPerBatch : usual.blockSize;
       const viewPredictions: Prediction[] = [];
       const queue = isLowLatency ? undefined : enqueue?.(samples);
-      for await (const views of readViews(models, samples, { framings, batchSize: readBatchSize, queue }))
-        viewPredictions.push(...predict(models, views, isLowLatency ? batchSizes : null));
-      const { length } = framings;
-      return samples.map((_, i) => meanPrediction(viewPredictions.slice(i * length, (i + 1) * length), temperature));
+      const sizes = isLowLatency ? batchSizes : null;
+      const ends: (number | undefined)[] = [];
+      for await (const views of readViews(models, samples, { framings, batchSize: readBatchSize, queue, secondsMax })) {
+        viewPredictions.push(...predict(models, views, sizes));
+        ends.push(...views.map((view) => (typeof view === 'object' && 'end' in view ? view.end : undefined)));
+      }
+      const predictions = perSample(viewPredictions).map((views) => meanPrediction(views, temperature));
+      for (const [i, [end]] of perSample(ends).entries())
+        if (end !== undefined)
+          predictions[i] = await predictInWindows(samples[i] as SampleInput, end, { sizes, notify });
+      return predictions;
     },
     likeliest: (answer) => topLogprobs(kvCachedModel, answer),
     evaluate: (samples, notify) => evaluateSamples(models, samples, { notify, job, views: testViews, gpus }),
@@ -179,9 +211,10 @@ export async function predictLong(
  */
 function predict(
   models: SizedModels,
-  found: readonly (FullLengthRow | string)[],
+  views: readonly DecodedView[],
   batchSizes: readonly number[] | null,
 ): Prediction[] {
+  const found = views.map((view) => (typeof view === 'object' && 'end' in view ? 'is too long' : view));
   const outputs = new Map<FullLengthRow, Float32Array>();
   const readable = found.filter((one) => typeof one !== 'string');
   for (const { block, ...shape } of batchSizes

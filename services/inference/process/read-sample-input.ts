@@ -4,7 +4,7 @@ import { open, readFile, stat } from 'node:fs/promises';
 import { isFrameFolder, resolveSample } from '@thaw/common/data/frames/frame-folder.ts';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { type FileRange, readSampleFile } from '@thaw/common/data/sample-file.ts';
-import { BadSample } from '@thaw/common/errors/bad-sample.ts';
+import { BadSample, TooLong } from '@thaw/common/errors/bad-sample.ts';
 import type { Content, FullLengthRow } from '@thaw/tasks/modalities/modality.ts';
 import type { Framing } from '@thaw/tasks/modalities/test-views.ts';
 import { isUnavailable } from '@thaw/trainer/data/row-source.ts';
@@ -17,8 +17,8 @@ export function readSampleInput(models: SizedModels, sample: SampleInput): Promi
   return withContent(models, sample, (bytes, timeRange) => models.read({ bytes, timeRange }));
 }
 
-/** A decoded view of a sample, or the reason why the sample cannot be read. */
-export type DecodedView = FullLengthRow | string;
+/** A decoded view of a sample, the reason why the sample cannot be read, or the end of a video that is too long. */
+export type DecodedView = FullLengthRow | string | { readonly end: number };
 
 export type Framings = readonly (Framing | undefined)[];
 
@@ -26,6 +26,8 @@ export type Framings = readonly (Framing | undefined)[];
 export interface LocalSample {
   readonly source: Content;
   readonly timeRange?: TimeRange | undefined;
+  /** A longer video is not decoded. */
+  readonly secondsMax?: number | undefined;
 }
 
 /** Reads the samples of one request. */
@@ -35,7 +37,7 @@ export interface ViewQueue {
   close(): void;
 }
 
-interface ViewBatches {
+interface ViewBatches extends Pick<LocalSample, 'secondsMax'> {
   readonly framings: Framings;
   readonly batchSize: number;
   /** Without a queue, this thread decodes each batch when it is due. */
@@ -49,10 +51,11 @@ interface ViewBatches {
 export async function* readViews(
   models: SizedModels,
   samples: readonly SampleInput[],
-  { framings, batchSize, queue }: ViewBatches,
+  { framings, batchSize, queue, secondsMax }: ViewBatches,
 ): AsyncGenerator<DecodedView[]> {
   const decoder = { opensFiles: models.usual.reader.opensFiles, read: models.read };
-  const read = (sample: SampleInput) => sampleViews(sample, framings, (local) => decodeViews(decoder, local, framings));
+  const read = (sample: SampleInput) =>
+    sampleViews(sample, framings, (local) => decodeViews(decoder, { ...local, secondsMax }, framings));
   const views: DecodedView[] = [];
   try {
     for (let next = 0; next < samples.length || views.length > 0; ) {
@@ -82,11 +85,12 @@ interface ViewDecoder extends Pick<SizedModels, 'read'> {
 
 export function decodeViews(
   { opensFiles, read }: ViewDecoder,
-  { source, timeRange }: LocalSample,
+  { source, ...range }: LocalSample,
   framings: Framings,
 ): Promise<DecodedView[]> {
+  const failed = (thrown: unknown) => (thrown instanceof TooLong ? { end: thrown.end } : reasonOf(thrown));
   return contentOf(source, opensFiles).then(
-    (bytes) => Promise.all(framings.map((framing) => read({ bytes, timeRange, framing }).catch(reasonOf))),
+    (bytes) => Promise.all(framings.map((framing) => read({ bytes, ...range, framing }).catch(failed))),
     (thrown: unknown) => framings.map(() => reasonOf(thrown)),
   );
 }

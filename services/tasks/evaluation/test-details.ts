@@ -11,6 +11,8 @@ export interface TestDetails extends Partial<ClassDetails> {
   readonly tables?: readonly MetricTable[];
   /** Detectors only: the quality of the output of `thaw predict`. */
   readonly operatingPoint?: OperatingPoint;
+  /** Classifiers only: the probability below which a prediction is unknown, and the number of such test samples. */
+  readonly unknown?: { readonly threshold: number; readonly count: number };
   /** Detectors only: at most 101 points of the precision-recall curve, in descending threshold. */
   readonly precisionRecall?: readonly CurvePoint[];
 }

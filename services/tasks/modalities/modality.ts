@@ -296,6 +296,8 @@ export interface Sample<C extends Content = Content> {
   readonly timeRange?: TimeRange | undefined;
   /** The file's duration; absent if the header has not been read. */
   readonly fileSeconds?: FileSeconds | undefined;
+  /** A longer video is not decoded, but throws TooLong. */
+  readonly secondsMax?: number | undefined;
   /** The requested test-time view; absent for the center view. */
   readonly framing?: Framing | undefined;
   /** Whether damaged frames are decoded as well as possible, as in a player, instead of making the sample bad. */

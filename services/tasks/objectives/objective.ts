@@ -200,11 +200,13 @@ export interface Evaluation<L extends Label = Label> {
   problem(evaluated: Evaluated__Output, expected: Expected): string | null;
   /** Tunes a decision threshold per label on the validation set. Multi-label tasks only. */
   thresholds?(sums: EvaluationSums, model: OutputSpec): readonly number[];
-  /** Absent if the task has no detections with scores. */
+  /** The score below which a detection is dropped, or a classifier's prediction is unknown. */
   readonly confidenceThreshold?: {
     /** The threshold of a model that stores none. */
     readonly fallback: number;
-    /** Tunes the threshold on the validation set. Returns undefined if no detection is correct. */
+    /** No threshold is tuned on fewer validation samples. */
+    readonly samplesMin?: number;
+    /** Tunes the threshold on the validation set. Returns undefined if that set supports none. */
     tune(sums: EvaluationSums): number | undefined;
   };
   metrics(sums: EvaluationSums, model: OutputSpec): Metrics;
@@ -327,6 +329,8 @@ export interface FormattedPrediction {
   readonly shown: readonly (readonly [prediction: string, score: string])[];
   /** The highest score below the confidence threshold; present only if no detection reaches the threshold. */
   readonly bestScore?: number;
+  /** Set if a classifier's most probable class is below its confidence threshold. */
+  readonly isUnknown?: true;
   /** For extractive question answering: the question, and one line of context around the answer. */
   readonly quote?: { readonly question: string } & Quote;
   /** The predicted action segments, for the video timeline. */

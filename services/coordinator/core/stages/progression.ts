@@ -434,9 +434,10 @@ function fitTemperature(state: JobState): Decision {
 }
 
 /** Evaluates the selected weights on the validation set to choose its decision or confidence thresholds. */
-function chooseThresholds(state: JobState): Decision {
+export function chooseThresholds(state: JobState): Decision {
   const choosing: JobState = { ...state, phase: 'Evaluating', reason: 'choosing thresholds' };
-  return evaluate(choosing, { split: 'validation', ...chosen(state), isForThresholds: true });
+  const temperatures = state.calibration ? [state.calibration.temperature] : [];
+  return evaluate(choosing, { split: 'validation', ...chosen(state), temperatures, isForThresholds: true });
 }
 
 export function test(state: JobState): Decision {

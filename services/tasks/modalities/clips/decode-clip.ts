@@ -2,9 +2,10 @@
 // are an error.
 
 import type { FileSeconds } from '@thaw/common/data/duration-cache.ts';
+import { isFrameFolder } from '@thaw/common/data/frames/frame-folder.ts';
 import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { ffmpegVersion } from '@thaw/common/environment/ffmpeg-program.ts';
-import { BadSample, TooFewFrames } from '@thaw/common/errors/bad-sample.ts';
+import { BadSample, TooFewFrames, TooLong } from '@thaw/common/errors/bad-sample.ts';
 import { knownFile, sniffedBytes } from '@thaw/common/text/known-files.ts';
 import type { DecodingShell } from '../ffmpeg/decoding-shell.ts';
 import { videoStreamsOf } from '../ffmpeg/ffmpeg-cli.ts';
@@ -30,6 +31,8 @@ const frameFractionMin = 0.5;
 export interface ClipTimeRange extends Partial<TimeRange> {
   /** The file's duration; absent if the header has not been read. */
   readonly fileSeconds?: FileSeconds | undefined;
+  /** A longer video or range throws TooLong. A folder of frames has no duration, and never does. */
+  readonly secondsMax?: number | undefined;
 }
 
 /**
@@ -51,6 +54,8 @@ export async function decodeFrames(
   if (bytes === 0) throw new BadSample('the file is empty');
   try {
     const fileSeconds = await fileSecondsFor(video, { timeRange, wanted, decoding });
+    const { start = 0, end = fileSeconds, secondsMax = Number.POSITIVE_INFINITY } = timeRange;
+    if (typeof end === 'number' && end - start > secondsMax && !isFrameFolder(content)) throw new TooLong(end);
     const canSeek = !wanted.concealsDamage && (!isStream || (await decoding.timelines.isSeekable(video)));
     const clip = { video, timeRange: { ...timeRange, fileSeconds }, wanted, decoding, canSeek };
     const size = isTiny && hasFewBytes(wanted) ? 'tiny' : isSmall(bytes, fileSeconds) ? 'small' : 'large';

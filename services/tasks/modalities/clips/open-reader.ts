@@ -31,8 +31,8 @@ export function openClipReader({ settings, augment, copyRecipe }: ResolvedClips)
     opensFiles: true,
     ...durationOptions(settings),
     copies: clipCopies(settings, augment, copyRecipe),
-    async read({ bytes, timeRange: sampleRange, fileSeconds, framing, concealsDamage }, randomStream) {
-      const timeRange = { ...sampleRange, fileSeconds };
+    async read({ bytes, timeRange: sampleRange, fileSeconds, secondsMax, framing, concealsDamage }, randomStream) {
+      const timeRange = { ...sampleRange, fileSeconds, secondsMax };
       if (randomStream === null || augment.length === 0)
         return clipAt(bytes, timeRange, { ...settings, ...framing, concealsDamage });
       const clip = await clipAt(bytes, timeRange, {

@@ -17,6 +17,7 @@ import { metricsOf } from './metrics.ts';
 import { classesProblem } from './problems.ts';
 import { classAccumulator } from './tally.ts';
 import { classDetails, majorityBaseline } from './test-details.ts';
+import { isUnknown, unknownSamplesMin, unknownThreshold } from './unknown.ts';
 
 /** Formats a classifier's output as a prediction, with classes in descending probability. */
 export const classPredictions: PredictionFormat = {
@@ -25,13 +26,16 @@ export const classPredictions: PredictionFormat = {
     ['label', 'prob.'],
     ['next', ''],
   ],
-  format(sample, outputs, names) {
+  format(sample, outputs, names, context) {
     const all = labeledProbabilities(sample, outputs, names);
     // The sort is stable, so ties stay in class order.
     const ranked = all.toSorted((a, b) => b.probability - a.probability);
     const probabilities = Object.fromEntries(all.map(({ label, probability }) => [label, probability]));
+    const threshold = context?.scoreMin;
+    const unknown = threshold === undefined ? undefined : isUnknown(ranked[0]?.probability ?? 0, threshold);
     return {
-      fields: { ...ranked[0], probabilities },
+      fields: { ...ranked[0], probabilities, ...(unknown !== undefined && { unknown }) },
+      ...(unknown && { isUnknown: true }),
       shown: ranked.map(({ label, probability }) => [label, shareText(probability)]),
     };
   },
@@ -69,6 +73,7 @@ export const classification: Objective<number> = {
     accumulator: classAccumulator,
     problem: classesProblem,
     metrics: (sums, { outputs }) => metricsOf(sums, outputs),
+    confidenceThreshold: { fallback: 0, samplesMin: unknownSamplesMin, tune: unknownThreshold },
     proportion: 'accuracy',
     trivialBaseline: majorityBaseline,
     chanceLoss,

@@ -9,6 +9,7 @@ import { noCounts, retainedSamplesProblem } from '../../evaluation/totals.ts';
 import type { Expected } from '../objective.ts';
 import { confidenceBins } from './confidence-bins.ts';
 import { scoreBins } from './score-bins.ts';
+import { topProbabilityBins } from './unknown.ts';
 
 /** The first problem; null when nothing is wrong. */
 export function classesProblem(evaluated: Evaluated__Output, expected: Expected): string | null {
@@ -36,6 +37,8 @@ function partProblem({ count, sums, counts, kept }: EvaluatedPart__Output, expec
   if (retainedProblem) return `lists errors with ${retainedProblem}`;
   const invalidMistake = mistakes.find((mistake) => !isMistake(mistake, classes));
   if (invalidMistake) return `lists an invalid error: ${JSON.stringify(invalidMistake)}`;
+  const topProblem = sparseProblem(counts.topProbability ?? noCounts, topProbabilityBins);
+  if (topProblem) return `has top probabilities with ${topProblem}`;
   return confidencesProblem('confidence', counts, count) ?? confidencesProblem('temperedConfidence', counts, count);
 }
 

@@ -11,6 +11,7 @@ import { argmax } from './argmax.ts';
 import { confidenceBin } from './confidence-bins.ts';
 import { scoreBin, scoreBins } from './score-bins.ts';
 import { atTemperature, lossesAt } from './temperature.ts';
+import { topProbabilityBin } from './unknown.ts';
 
 interface ScoreTally {
   /** Adds one sample's prediction. `probabilities` has one entry per class. */
@@ -20,11 +21,11 @@ interface ScoreTally {
 }
 
 /** Creates a trainer's accumulator: totals per part, and score histograms over all of its parts. */
-export function classAccumulator({ outputs, temperatures, isTest }: EvaluationRequest): Accumulator<number> {
+export function classAccumulator({ outputs, ...options }: EvaluationRequest): Accumulator<number> {
   const scores = scoreTally(outputs);
   return {
     add(part, { sample, label: truth, outputs: probabilities }) {
-      countPrediction(part, { sample, truth, probabilities }, { temperatures, isTest });
+      countPrediction(part, { sample, truth, probabilities }, options);
       scores.add(probabilities, truth);
     },
     counts: () => ({ positiveScores: scores.positives, negativeScores: scores.negatives }),
@@ -47,29 +48,33 @@ export interface TallyOptions {
    * errors.
    */
   readonly isTest: boolean;
+  /** Whether the threshold for unknown samples is chosen on this evaluation, at the first temperature. */
+  readonly isForThresholds?: boolean | undefined;
 }
 
 /** Adds a prediction to the totals. Throws NonFinite if a probability is NaN. */
 export function countPrediction(
   tally: Tally,
   classified: ClassifiedSample,
-  { temperatures, isTest }: TallyOptions,
+  { temperatures, isTest, isForThresholds }: TallyOptions,
 ): void {
   const { truth, probabilities, sample } = classified;
   const prediction = argmax(probabilities);
   tally.count('confusion', truth * probabilities.length + prediction);
   tally.add('topFive', rankOf(truth, probabilities) < 5 ? 1 : 0);
   for (const [i, loss] of lossesAt(probabilities, truth, temperatures).entries()) tally.add(`crossEntropy${i}`, loss);
-  if (!isTest) return;
+  if (!isTest && !isForThresholds) return;
   const probability = probabilities[prediction] as number;
-  if (Number.isNaN(probability)) throw new ThawError('NonFinite', `the output for test sample ${sample} is NaN`);
+  if (Number.isNaN(probability))
+    throw new ThawError('NonFinite', `the output for ${isTest ? 'test' : 'validation'} sample ${sample} is NaN`);
+  const [temperature] = temperatures;
+  const tempered =
+    temperature === undefined ? probability : (atTemperature(probabilities, temperature)[prediction] as number);
+  tally.count('topProbability', topProbabilityBin(tempered));
+  if (!isTest) return;
   const isCorrect = truth === prediction;
   countConfidence(tally, 'confidence', probability, isCorrect);
-  const [temperature] = temperatures;
-  if (temperature !== undefined) {
-    const tempered = atTemperature(probabilities, temperature)[prediction] as number;
-    countConfidence(tally, 'temperedConfidence', tempered, isCorrect);
-  }
+  if (temperature !== undefined) countConfidence(tally, 'temperedConfidence', tempered, isCorrect);
   if (!isCorrect) tally.keep('mistakes', { sample, rank: probability, about: { truth, prediction } });
 }
 

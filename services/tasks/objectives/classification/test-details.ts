@@ -15,6 +15,7 @@ import { noCounts } from '../../evaluation/totals.ts';
 import type { TestedSamples } from '../objective.ts';
 import { calibrationOf, worstMistakes } from './calibration-and-mistakes.ts';
 import { perClassMetrics } from './metrics.ts';
+import { unknownDetails } from './unknown.ts';
 
 /**
  * Maximum number of classes for the dense matrix. A larger one is mostly zeros, and takes a gigabyte at 10,000 classes.
@@ -22,7 +23,8 @@ import { perClassMetrics } from './metrics.ts';
 export const matrixClassesMax = 200;
 export const confusedPairsMax = 20_000;
 
-export function classDetails(sums: EvaluationSums, { names, ids, samples }: TestedSamples): TestDetails {
+export function classDetails(sums: EvaluationSums, tested: TestedSamples): TestDetails {
+  const { names, ids, samples, confidenceThreshold } = tested;
   const { confusion = noCounts } = sums.counts;
   return {
     perClass: perClassMetrics(confusion, names.length).map((classStats, label) => ({
@@ -33,6 +35,7 @@ export function classDetails(sums: EvaluationSums, { names, ids, samples }: Test
     ...confusionOf(confusion, names),
     classes: names,
     calibration: calibrationOf(sums, 'confidence'),
+    ...unknownDetails(sums, confidenceThreshold),
     worstMistakes: worstMistakes(sums).map(({ sample, truth, prediction, probability }) => ({
       id: ids.at(sample) ?? `sample ${sample}`,
       truth: names[truth] as string,

@@ -1,4 +1,4 @@
-// The schema of thresholds.json, which stores each label's decision threshold, or a detector's confidence threshold, for
+// The schema of thresholds.json, which stores each label's decision threshold, or the model's confidence threshold, for
 // `thaw predict` and other programs.
 
 import { z } from 'zod';
