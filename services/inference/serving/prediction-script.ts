@@ -36,7 +36,8 @@ function shown(value) {
 function rowsOf(found) {
   if (found.objects) return objectRows(found.objects);
   const { probabilities, ...others } = found;
-  const rows = Object.entries(others).map(([name, value]) => [name, shown(value)]);
+  const momentRow = (one) => [one.start.toFixed(1) + ' to ' + one.end.toFixed(1) + ' s', one.class + ', ' + one.score.toFixed(2)];
+  const rows = Object.entries(others).flatMap(([name, value]) => (name === 'moments' && value.length > 0 ? value.map(momentRow) : [[name, shown(value)]]));
   if (probabilities === null || typeof probabilities !== 'object') return rows;
   const sorted = Object.entries(probabilities).sort((a, b) => b[1] - a[1]).slice(0, 10);
   return [...rows, ...sorted.map(([name, value]) => [name, (100 * value).toFixed(1) + ' %'])];

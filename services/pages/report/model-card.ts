@@ -67,6 +67,7 @@ export function modelCard(
     ...(test.operatingPoint
       ? [`On the test set, \`thaw predict\` has ${operatingPointText(test.operatingPoint)}.`, '']
       : []),
+    ...unknownLines(report),
     ...testViewLines(report),
     '## Use',
     '',
@@ -229,6 +230,15 @@ function codeLines({ task, model, output, train }: ResolvedJob, possible: readon
   if (!isImageModel || labelRulesOf(task).stored !== 'class') return [];
   const ending = train.loss.kind === 'binaryCrossEntropy' ? 'sigmoid' : 'softmax';
   return imageCode(model.preprocessing as ImageSettings, { written: output.formats, possible, ending });
+}
+
+function unknownLines({ test: { unknown, count } }: Report): string[] {
+  if (unknown === undefined) return [];
+  return [
+    `\`thaw predict\` marks a prediction as unknown if its probability is below ${unknown.threshold} (\`thresholds.json\`). ` +
+      `That rejects ${unknown.count} of the ${count} test samples, which all show a trained class.`,
+    '',
+  ];
 }
 
 function calibrationLines({ test: { calibrated } }: Report, formats: ResolvedJob['output']['formats']): string[] {
