@@ -137,7 +137,7 @@ describe('a dataset in a bucket', () => {
   it('fails to load with the cause, such as denied access, if it cannot be listed', async (test) => {
     if (!server) return test.skip(why);
     for (const [source, who, message] of [
-      ['s3://data/sets/one', server.stranger, /spec\.data\.source: s3:\/\/data\/sets\/one\/ cannot be read: .*403/],
+      ['s3://data/sets/one', server.stranger, /spec\.data\.source: s3:\/\/data\/sets\/one\/ cannot be listed: .*403/],
       ['s3://nowhere', server.reader, /there is no bucket nowhere/],
       ['s3://data/sets/two', server.reader, /s3:\/\/data\/sets\/two does not exist/],
       ['s3://data/sets/../one', server.reader, /expected a key without the parts/],
