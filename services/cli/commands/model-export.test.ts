@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { access, readFile } from 'node:fs/promises';
+import { access, appendFile, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
@@ -30,6 +30,14 @@ it('thaw model export converts a trained model to other formats, and prints the 
   const config = JSON.parse(await readFile(path.join(folder, 'pictures/out/model/config.json'), 'utf8'));
   assert.deepEqual(config.id2label, { 0: 'circle', 1: 'square', 2: 'stripes' });
   assert.deepEqual(await openTrainedModel(path.join(folder, 'pictures', 'out')), before);
+});
+
+it("thaw model export adds the format to the model card, and keeps its owner's text", async () => {
+  const card = path.join(folder, 'pictures/out/README.md');
+  await appendFile(card, 'Ask Ann before you ship this.\n');
+  assert.doesNotMatch(await readFile(card, 'utf8'), /model\.h5/);
+  await exported('pictures/out', '--format', 'h5');
+  assert.match(await readFile(card, 'utf8'), /^- Keras 2 and 3: .*model\.h5.*^Ask Ann/ms);
 });
 
 it('thaw model export writes nothing if one requested format cannot represent the model', async () => {

@@ -1,16 +1,22 @@
 // The command `thaw model export OUT --format NAME`, which exports a trained model to another format without
-// retraining. A language model's export is then checked in its target runtime.
+// retraining, and adds it to the model card. A language model's export is then checked in its target runtime.
 
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { type Format, formatNames } from '@thaw/graph/export-formats.ts';
 import { openForExport } from '@thaw/inference/model/open-for-export.ts';
 import { doing, type ExportableModel } from '@thaw/models/exportable-model.ts';
 import { onnxFilesOf } from '@thaw/models/onnx/onnx-files.ts';
-import { requireFormats } from '@thaw/models/require-formats.ts';
+import { endsInSigmoid } from '@thaw/models/program/model-outputs.ts';
+import { possibleFormats, requireFormats } from '@thaw/models/require-formats.ts';
 import { writeFormats } from '@thaw/models/write-model.ts';
-import { type ResultFiles, resultFiles } from '@thaw/results/result-files.ts';
+import { withExports } from '@thaw/pages/report/card-exports.ts';
+import { shownFormats } from '@thaw/pages/report/code-section.ts';
+import { readResultFile } from '@thaw/results/read-json-file.ts';
+import { resultFiles } from '@thaw/results/result-files.ts';
 import { requireWritableFolder } from '@thaw/terminal/command/local-paths.ts';
 import { shownPath } from '@thaw/terminal/command/paths.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
@@ -46,15 +52,32 @@ async function exportModel(world: World, out: string, formats: readonly Format[]
   const files = resultFiles(folder);
   await requireWritableFolder(files.modelFolder, doing);
   await writeFormats(folder, model, { formats, endedAt: systemClock.wall() });
-  const written = [...new Set(formats)].flatMap((format) =>
-    format === 'onnx' ? onnxFilesOf(folder, model) : fileOf(files, format),
-  );
+  await updateCard(folder, model);
+  const written = [...new Set(formats)].flatMap((format) => exportedPaths(folder, model, format));
   for (const file of written) writeText(world.stdout, `${shownPath(world, file)}\n`);
   await checkNewExports(world, folder, formats);
 }
 
-/** Returns the file or folder that users load for a format. */
-function fileOf(files: ResultFiles, format: Exclude<Format, 'onnx'>): string {
+/** Adds all exports in the folder to its model card, if it has one. */
+async function updateCard(folder: string, model: ExportableModel): Promise<void> {
+  const { card, transformersConfig } = resultFiles(folder);
+  if (!existsSync(card)) return;
+  const before = new TextDecoder().decode(await readResultFile(card));
+  const after = withExports(before, {
+    task: model.task,
+    preprocessing: model.preprocessing,
+    written: formatNames.filter((format) => exportedPaths(folder, model, format).every(existsSync)),
+    possible: possibleFormats(model, shownFormats),
+    hasConfig: existsSync(transformersConfig),
+    ending: endsInSigmoid(model.graph) ? 'sigmoid' : 'softmax',
+  });
+  if (after !== before) await writeFileAtomic(card, after, 'updating the model card');
+}
+
+/** Returns the files or the folder that users load for a format. */
+function exportedPaths(folder: string, model: ExportableModel, format: Format): string[] {
+  if (format === 'onnx') return onnxFilesOf(folder, model);
+  const files = resultFiles(folder);
   const pathByFormat: Readonly<Record<typeof format, string>> = {
     tfjs: files.modelJson,
     safetensors: files.safetensors,
@@ -65,7 +88,7 @@ function fileOf(files: ResultFiles, format: Exclude<Format, 'onnx'>): string {
     transformers: path.dirname(files.classifierConfig),
     gguf: files.gguf,
   };
-  return pathByFormat[format];
+  return [pathByFormat[format]];
 }
 
 /** Replaces job field names in error messages with the corresponding flags. */

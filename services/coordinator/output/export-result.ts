@@ -23,7 +23,7 @@ import { writeForPeft } from '@thaw/models/peft/peft-files.ts';
 import { possibleFormats, withReadable } from '@thaw/models/require-formats.ts';
 import { writeModel } from '@thaw/models/write-model.ts';
 import { adviceFor } from '@thaw/pages/report/advice.ts';
-import { shownFormats } from '@thaw/pages/report/image-code.ts';
+import { shownFormats } from '@thaw/pages/report/code-section.ts';
 import { modelCard } from '@thaw/pages/report/model-card.ts';
 import { makeReportPage } from '@thaw/pages/report/page/make-report-page.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';

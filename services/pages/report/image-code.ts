@@ -1,45 +1,31 @@
 // Model card examples that run an image classifier in Keras, PyTorch and TensorFlow.js, from a file to probabilities.
 // test/parity/exports/model-card.check.ts runs them verbatim.
 
-import type { Format } from '@thaw/graph/export-formats.ts';
 import { resizeSnippets } from '@thaw/tasks/modalities/images/resizing-text.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
-
-/** The formats that the card has code for. */
-export const shownFormats: readonly Format[] = ['keras', 'timm', 'tfjs'];
-
-export interface CardFormats {
-  /** The formats that were exported. */
-  readonly written: readonly Format[];
-  /** The export formats that support this model. */
-  readonly possible: readonly Format[];
-  /** The activation that turns logits into probabilities. */
-  readonly ending: 'softmax' | 'sigmoid';
-}
+import { type CardFormats, codeHeading, exampleLines } from './code-section.ts';
 
 /**
  * Returns the section with its heading, or nothing if none of these formats supports the model. Formats that were not
  * exported are listed with their export command.
  */
-export function imageCode(settings: ImageSettings, { written, possible, ending }: CardFormats): string[] {
-  if (!shownFormats.some((format) => possible.includes(format))) return [];
-  const part = (title: string, format: Format, language: string, code: string): string[] => {
-    if (!possible.includes(format)) return [];
-    const command = written.includes(format) ? '' : `, after \`thaw model export THIS-FOLDER --format ${format}\``;
-    return [`${title}${command}:`, '', `\`\`\`${language}`, code, '```', ''];
-  };
+export function imageCode(settings: ImageSettings, formats: CardFormats): string[] {
+  const timm = { title: 'PyTorch, with `pip install timm`', code: torch(formats.ending) };
   const inPython = [
-    ...part('Keras', 'keras', 'python', keras),
-    ...part('PyTorch, with `pip install timm`', 'timm', 'python', torch(ending)),
+    ...exampleLines({ title: 'Keras', format: 'keras', language: 'python', code: keras }, formats),
+    ...exampleLines({ ...timm, format: 'timm', language: 'python' }, formats),
   ];
+  const tfjs = { title: 'TensorFlow.js, with sharp to read the file', code: tensorflowJs(settings) };
+  const inJs = exampleLines({ ...tfjs, format: 'tfjs', language: 'js' }, formats);
+  if (inPython.length + inJs.length === 0) return [];
   return [
-    '## Use in other frameworks',
+    codeHeading,
     '',
     ...(inPython.length > 0
       ? ['Image preprocessing in Python:', '', '```python', preprocessingCode(settings), '```', '']
       : []),
     ...inPython,
-    ...part('TensorFlow.js, with sharp to read the file', 'tfjs', 'js', tensorflowJs(settings)),
+    ...inJs,
   ];
 }
 

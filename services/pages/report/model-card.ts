@@ -20,18 +20,10 @@ import { definedTest, notTestedText } from '@thaw/results/undefined-metrics.ts';
 import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
 import type { MetricTable, ReportedClass } from '@thaw/tasks/evaluation/test-details.ts';
 import type { StatedSampling } from '@thaw/tasks/modalities/clips/settings.ts';
-import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { testViewsText } from '@thaw/tasks/modalities/test-views.ts';
 import { withUndefinedAsNaN } from '@thaw/tasks/objectives/classification/undefined-metrics.ts';
-import {
-  inferenceCommand,
-  labelRulesOf,
-  modalityOf,
-  modelDescription,
-  nounOf,
-  objectiveOf,
-} from '@thaw/tasks/tasks.ts';
-import { imageCode } from './image-code.ts';
+import { inferenceCommand, modalityOf, modelDescription, nounOf, objectiveOf } from '@thaw/tasks/tasks.ts';
+import { calibratedByText, codeLines, type ExportFacts, formatLines, useHeading } from './card-exports.ts';
 import { retainedStageCount, shownSelection } from './trained-blocks.ts';
 
 interface CardFacts {
@@ -55,6 +47,14 @@ export function modelCard(
   const { perClass } = report.test;
   const format = objectiveOf(job.task).predictions;
   const predictions = { ...format, ...format.byLoss?.[job.train.loss.kind] };
+  const exports: ExportFacts = {
+    task: job.task,
+    preprocessing: job.model.preprocessing,
+    written: job.output.formats,
+    possible,
+    hasConfig,
+    ending: job.train.loss.kind === 'binaryCrossEntropy' ? 'sigmoid' : 'softmax',
+  };
   return [
     `# ${markdownText(report.name)}`,
     '',
@@ -68,9 +68,12 @@ export function modelCard(
       ? [`On the test set, \`thaw predict\` has ${operatingPointText(test.operatingPoint)}.`, '']
       : []),
     ...testViewLines(report),
-    '## Use',
+    useHeading,
     '',
-    ...useLines(job, { isForPeft, hasConfig }),
+    ...formatLines(exports),
+    ...(isForPeft ? [peftLine(job.model.head)] : []),
+    `- \`thaw ${inferenceCommand('THIS-FOLDER', job.task)}\``,
+    '',
     `Input: ${modalityOf(job.task).describe(job.model.preprocessing)} (also in \`preprocessing.json\`).`,
     modalityOf(job.task).resizing(job.model.preprocessing),
     ...clipShapeLines(job),
@@ -79,7 +82,7 @@ export function modelCard(
     ...(predictions.code ? ['', '```python', withThreshold(predictions.code, report).trimEnd(), '```'] : []),
     ...calibrationLines(report, job.output.formats),
     '',
-    ...codeLines(job, possible),
+    ...codeLines(exports),
     ...(perClass ? classLines(perClass) : []),
     ...(report.test.tables ?? []).flatMap(tableLines),
     '## Training',
@@ -193,53 +196,14 @@ function peftLine(head: ResolvedJob['model']['head']): string {
   return `- PEFT adapter for the pretrained model: \`PeftModel.from_pretrained(model, "model/adapter")\`.${scaled}`;
 }
 
-function useLines({ task, model, output }: ResolvedJob, { isForPeft, hasConfig }: Partial<CardFacts>): string[] {
-  const onnx = objectiveOf(task).predictions.isGenerative ? 'model/onnx/model.onnx' : 'model/model.onnx';
-  // TensorFlow.js has no layers for video clips.
-  const isForTfjs = output.formats.includes('tfjs') && modalityOf(task).inputShape(model.preprocessing).length < 4;
-  return [
-    ...(isForTfjs ? ['- TensorFlow.js: `tf.loadLayersModel` of `model/model.json`.'] : []),
-    ...(output.formats.includes('safetensors') ? ['- safetensors: `model/model.safetensors`.'] : []),
-    ...(output.formats.includes('keras') ? ['- Keras 3: `keras.saving.load_model("model/model.keras")`.'] : []),
-    ...(output.formats.includes('h5') ? ['- Keras 2 and 3: `keras.models.load_model("model/model.h5")`.'] : []),
-    ...(output.formats.includes('onnx')
-      ? [`- onnxruntime${hasConfig ? ' and transformers.js' : ''}: \`${onnx}\`.`]
-      : []),
-    ...(output.formats.includes('savedModel')
-      ? ['- TensorFlow and TF Serving: `tf.saved_model.load("model/saved_model")`.']
-      : []),
-    ...(output.formats.includes('timm')
-      ? ['- PyTorch: `timm.create_model("local-dir:model/timm", pretrained=True)`.']
-      : []),
-    ...(output.formats.includes('transformers')
-      ? ['- transformers: `AutoModelForImageClassification.from_pretrained("model/transformers")`.']
-      : []),
-    ...(output.formats.includes('gguf')
-      ? ['- llama.cpp: `llama-server -m model/model.gguf`. Ollama: `ollama create NAME -f model/Modelfile`.']
-      : []),
-    ...(isForPeft ? [peftLine(model.head)] : []),
-    `- \`thaw ${inferenceCommand('THIS-FOLDER', task)}\``,
-    '',
-  ];
-}
-
-/** Returns inference examples for other frameworks. Only image classifiers have them. */
-function codeLines({ task, model, output, train }: ResolvedJob, possible: readonly Format[]): string[] {
-  const isImageModel = modalityOf(task).inputShape(model.preprocessing).length === 3;
-  if (!isImageModel || labelRulesOf(task).stored !== 'class') return [];
-  const ending = train.loss.kind === 'binaryCrossEntropy' ? 'sigmoid' : 'softmax';
-  return imageCode(model.preprocessing as ImageSettings, { written: output.formats, possible, ending });
-}
-
 function calibrationLines({ test: { calibrated } }: Report, formats: ResolvedJob['output']['formats']): string[] {
   if (calibrated === undefined) return [];
-  const calibratedFormats = formats.filter((format) => format === 'onnx' || format === 'savedModel');
   const { temperature, samples, errorBefore, errorAfter } = calibrated;
   return [
     '',
     `**Calibration.** Temperature scaling with T = ${temperature} (\`calibration.json\`), fitted on ${samples} validation samples. ` +
       'Divide the logits by T before the softmax, or raise the probabilities to the power 1/T and renormalize. ' +
-      `It is applied by \`thaw predict\`${calibratedFormats.length > 0 ? ` and by ${calibratedFormats.join(' and ')} exports` : ''}, but is not folded into the exported weights. ` +
+      `${calibratedByText(formats)}, but is not folded into the exported weights. ` +
       'Expected calibration error on the test set: ' +
       `${errorBefore.toFixed(4)} before scaling, ${errorAfter.toFixed(4)} after.`,
   ];
