@@ -24,6 +24,9 @@ export interface ResultFiles {
   readonly classifierConfig: string;
   readonly classifierProcessor: string;
   readonly classifierWeights: string;
+  /** A video classifier's head, and the Python module that puts it on the encoder. */
+  readonly classifierHead: string;
+  readonly classifierModule: string;
   /** The model for llama.cpp, and Ollama's Modelfile for it. */
   readonly gguf: string;
   readonly modelfile: string;
@@ -42,6 +45,9 @@ export interface ResultFiles {
   /** The PEFT adapter config, for a LoRA run whose base model exists in PyTorch. */
   readonly adapterConfig: string;
   readonly adapterWeights: string;
+  /** A video classifier's head, and the Python module that puts it on the adapted encoder. */
+  readonly adapterHead: string;
+  readonly adapterModule: string;
   readonly labels: string;
   readonly preprocessing: string;
   /** The temperature of predictions, for a calibrated model only. */
@@ -119,6 +125,8 @@ function filesIn(out: string, modelFolder: string): ResultFiles {
     classifierConfig: path.join(modelFolder, 'transformers', 'config.json'),
     classifierProcessor: path.join(modelFolder, 'transformers', 'preprocessor_config.json'),
     classifierWeights: path.join(modelFolder, 'transformers', 'model.safetensors'),
+    classifierHead: path.join(modelFolder, 'transformers', 'head.safetensors'),
+    classifierModule: path.join(modelFolder, 'transformers', 'video_classifier.py'),
     gguf: path.join(modelFolder, 'model.gguf'),
     modelfile: path.join(modelFolder, 'Modelfile'),
     graph: path.join(modelFolder, 'graph.json'),
@@ -130,6 +138,8 @@ function filesIn(out: string, modelFolder: string): ResultFiles {
     preprocessorConfig: path.join(modelFolder, 'preprocessor_config.json'),
     adapterConfig: path.join(modelFolder, 'adapter', 'adapter_config.json'),
     adapterWeights: path.join(modelFolder, 'adapter', 'adapter_model.safetensors'),
+    adapterHead: path.join(modelFolder, 'adapter', 'head.safetensors'),
+    adapterModule: path.join(modelFolder, 'adapter', 'video_classifier.py'),
     labels: path.join(out, 'labels.json'),
     preprocessing: path.join(out, 'preprocessing.json'),
     calibration: path.join(out, 'calibration.json'),

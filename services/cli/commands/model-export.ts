@@ -7,14 +7,13 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { type Format, formatNames } from '@thaw/graph/export-formats.ts';
-import { openForExport } from '@thaw/inference/model/open-for-export.ts';
+import { type OpenedForExport, openForExport } from '@thaw/inference/model/open-for-export.ts';
 import { doing, type ExportableModel } from '@thaw/models/exportable-model.ts';
 import { onnxFilesOf } from '@thaw/models/onnx/onnx-files.ts';
 import { endsInSigmoid } from '@thaw/models/program/model-outputs.ts';
 import { possibleFormats, requireFormats } from '@thaw/models/require-formats.ts';
 import { writeFormats } from '@thaw/models/write-model.ts';
-import { withExports } from '@thaw/pages/report/card-exports.ts';
-import { shownFormats } from '@thaw/pages/report/code-section.ts';
+import { shownFormats, withExports } from '@thaw/pages/report/card-exports.ts';
 import { readResultFile } from '@thaw/results/read-json-file.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { requireWritableFolder } from '@thaw/terminal/command/local-paths.ts';
@@ -47,7 +46,7 @@ function collectedFormats(text: string, before: readonly Format[] = []): readonl
 
 async function exportModel(world: World, out: string, formats: readonly Format[]): Promise<void> {
   const folder = path.resolve(world.cwd, out);
-  const model: ExportableModel = await openForExport(folder);
+  const model = await openForExport(folder);
   withFlagNames(() => requireFormats(model, formats));
   const files = resultFiles(folder);
   await requireWritableFolder(files.modelFolder, doing);
@@ -59,15 +58,18 @@ async function exportModel(world: World, out: string, formats: readonly Format[]
 }
 
 /** Adds all exports in the folder to its model card, if it has one. */
-async function updateCard(folder: string, model: ExportableModel): Promise<void> {
-  const { card, transformersConfig } = resultFiles(folder);
+async function updateCard(folder: string, model: OpenedForExport): Promise<void> {
+  const { card, transformersConfig, adapterConfig } = resultFiles(folder);
   if (!existsSync(card)) return;
   const before = new TextDecoder().decode(await readResultFile(card));
   const after = withExports(before, {
     task: model.task,
     preprocessing: model.preprocessing,
     written: formatNames.filter((format) => exportedPaths(folder, model, format).every(existsSync)),
-    possible: possibleFormats(model, shownFormats),
+    possible: possibleFormats(model, shownFormats(model)),
+    isForPeft: existsSync(adapterConfig),
+    temperature: model.temperature,
+    testViews: model.testViews,
     hasConfig: existsSync(transformersConfig),
     ending: endsInSigmoid(model.graph) ? 'sigmoid' : 'softmax',
   });

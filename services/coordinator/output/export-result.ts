@@ -23,7 +23,7 @@ import { writeForPeft } from '@thaw/models/peft/peft-files.ts';
 import { possibleFormats, withReadable } from '@thaw/models/require-formats.ts';
 import { writeModel } from '@thaw/models/write-model.ts';
 import { adviceFor } from '@thaw/pages/report/advice.ts';
-import { shownFormats } from '@thaw/pages/report/code-section.ts';
+import { shownFormats } from '@thaw/pages/report/card-exports.ts';
 import { modelCard } from '@thaw/pages/report/model-card.ts';
 import { makeReportPage } from '@thaw/pages/report/page/make-report-page.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
@@ -171,7 +171,8 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
       origin: prepared.origin,
       isForPeft,
       hasConfig: existsSync(files.transformersConfig),
-      possible: possibleFormats(model, shownFormats),
+      possible: possibleFormats(model, shownFormats(model)),
+      temperature: model.temperature,
     }),
     'writing the model card',
   );

@@ -7,11 +7,13 @@ import type { ExportableModel } from '@thaw/models/exportable-model.ts';
 import { readJsonFile } from '@thaw/results/read-json-file.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { z } from 'zod';
-import { openTrainedModel } from './open-trained-model.ts';
+import { openTrainedModel, type TrainedModel } from './open-trained-model.ts';
+
+export type OpenedForExport = ExportableModel & Pick<TrainedModel, 'testViews'>;
 
 /** Opens the model in the absolute path `out`. Throws the errors of openTrainedModel(). */
-export async function openForExport(out: string): Promise<ExportableModel> {
-  const { task, graph, weights, labels, preprocessing, temperature } = await openTrainedModel(out);
+export async function openForExport(out: string): Promise<OpenedForExport> {
+  const { task, graph, weights, labels, preprocessing, temperature, testViews } = await openTrainedModel(out);
   const files = resultFiles(out);
   const { tokenizer, ...settings } = preprocessing as { readonly tokenizer?: ExportableModel['tokenizer'] };
   const transformersConfig = (await pathExists(files.transformersConfig))
@@ -25,6 +27,7 @@ export async function openForExport(out: string): Promise<ExportableModel> {
     classes: labels,
     preprocessing: settings,
     temperature,
+    testViews,
     tokenizer,
     transformersConfig,
   };

@@ -3,6 +3,7 @@
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { TransformerFacts } from '../transformers/family.ts';
 import { originName } from '../transformers/tensor-names.ts';
+import type { VideoEncoder } from '../transformers/video/video-encoder.ts';
 import type { OriginModule, OriginModuleOf } from './peft-modules.ts';
 
 /** The original PyTorch model's module names and weight layout. */
@@ -27,6 +28,19 @@ export function transformersOrigin(facts: TransformerFacts): Origin {
       return module && { ...module, name: loadedName(facts, module.name) };
     },
     hasInputsFirst: family.hasInputsFirst === true,
+  };
+}
+
+/** The modules of a video encoder in the pretrained AutoModel. Its patch kernel has another layout than PEFT's adapters. */
+export function videoOrigin({ facts, torch }: VideoEncoder): Origin {
+  const { moduleOf } = transformersOrigin(facts);
+  const prefix = torch.submodule ? `${torch.submodule}.` : '';
+  return {
+    moduleOf(path) {
+      const module = path === 'backbone/patches' ? null : moduleOf(path);
+      return module && { name: prefix + module.name.slice(facts.family.names.backbone.length) };
+    },
+    hasInputsFirst: false,
   };
 }
 

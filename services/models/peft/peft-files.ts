@@ -7,12 +7,22 @@ import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { foldStandardization } from '@thaw/graph/standardization.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { exportedConfig } from '../transformers/exported-config.ts';
 import { toOriginLayout } from '../transformers/layouts.ts';
 import { configWithoutPooling, hasMeanPooling } from '../transformers/pooling-block.ts';
-import { type Origin, originByModules, parameterName, transformersOrigin, wholeModule } from './origin-modules.ts';
+import { videoClassifierOf, writeAdapterHead } from '../transformers/video/video-files.ts';
+import type { VideoClassifier } from '../transformers/video/video-module.ts';
+import {
+  type Origin,
+  originByModules,
+  parameterName,
+  transformersOrigin,
+  videoOrigin,
+  wholeModule,
+} from './origin-modules.ts';
 import { type OriginModule, toPeftModules } from './peft-modules.ts';
 
 const doing = 'writing the adapters';
@@ -41,12 +51,14 @@ export async function writeForPeft(
   trained: Weights,
 ): Promise<boolean> {
   const adapters = model.graph.adapters ?? [];
-  const origin = adapters.length > 0 ? originOf(model, plain) : null;
+  if (adapters.length === 0) return false;
+  const video = videoOf(model, plain);
+  const origin = video ? videoOrigin(video.encoder) : originOf(model, plain);
   const modules = origin && toPeftModules(adapters, trained, origin.moduleOf);
   const [first] = modules ?? [];
   if (!origin || !modules || !first) return false;
   const names = new Set(modules.map(({ name }) => name));
-  const saved = savedModules(plain, model, { origin, trained });
+  const saved = savedModules(video?.encoder ?? plain, model, { origin, trained });
   if (!saved || [...saved.keys()].some((name) => names.has(name))) return false;
   const tensors = new Map<string, Tensor>();
   for (const { name, down, up } of modules) {
@@ -75,6 +87,7 @@ export async function writeForPeft(
   const { adapterConfig, adapterWeights } = resultFiles(out);
   await mkdir(path.dirname(adapterConfig), { recursive: true });
   await writeSafetensorsFile(adapterWeights, tensors, { format: 'pt' });
+  if (video) await writeAdapterHead(out, video, foldStandardization(model.graph, trained));
   await writeJsonAtomic(adapterConfig, config, doing);
   return true;
 }
@@ -103,6 +116,12 @@ function sourceOf({ job, pretrained }: ModelWithAdapters): object {
   return { base_model_name_or_path: name, revision: pretrained?.commit ?? null };
 }
 
+/** A job that continues from a trained video model has no pretrained model to which PEFT could apply its adapters. */
+function videoOf({ job, transformersConfig }: ModelWithAdapters, graph: Graph): VideoClassifier | null {
+  const video = transformersConfig && videoClassifierOf({ graph, preprocessing: job.model.preprocessing });
+  return typeof video === 'object' ? video : null;
+}
+
 function originOf({ transformersConfig, torchModules, manifest }: ModelWithAdapters, plain: Graph): Origin | null {
   if (torchModules) return originByModules(torchModules);
   // In PyTorch, mean pooling is an extra block, which an adapter can neither add nor remove.
@@ -123,7 +142,7 @@ type Module = ReadonlyMap<string, Tensor>;
  * of them has no PyTorch module.
  */
 function savedModules(
-  plain: Graph,
+  plain: Pick<Graph, 'layers'>,
   model: ModelWithAdapters,
   { origin, trained }: Trained,
 ): ReadonlyMap<string, Module> | null {

@@ -5,11 +5,12 @@
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
-import { outputShapeOf } from '@thaw/graph/grid.ts';
+import { inputShapeOf, outputShapeOf } from '@thaw/graph/grid.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { doing, type ExportableModel, labelMaps } from '../exportable-model.ts';
 import { imageProcessor } from '../image-processor.ts';
+import { videoClassifierOf, writeVideoClassifier } from '../transformers/video/video-files.ts';
 import { cropModes } from './read-config.ts';
 import { timmForm, transformersClassForm } from './torch-form.ts';
 
@@ -29,6 +30,10 @@ export function timmProblem(model: Model): string | null {
 
 /** Like timmProblem(), for the transformers folder. */
 export function transformersProblem(model: Model): string | null {
+  if (inputShapeOf(model.graph).length === 4) {
+    const video = videoClassifierOf(model);
+    return typeof video === 'string' ? video : null;
+  }
   if (model.transformersConfig)
     return 'whose safetensors export already uses the transformers format when a matching class exists';
   if (!transformersClassForm(model.graph)) return `that matches no transformers class (${mismatchCauses})`;
@@ -72,6 +77,8 @@ const problemTypes: Partial<Record<ExportableModel['task'], string>> = {
 };
 
 export async function writeTransformersFolder(out: string, model: ExportableModel): Promise<void> {
+  const video = videoClassifierOf(model);
+  if (typeof video !== 'string') return writeVideoClassifier(out, video, model);
   const { task, graph, weights, classes, preprocessing } = model;
   const [form, processor] = [transformersClassForm(graph), imageProcessor(preprocessing as ImageSettings)];
   invariant(form !== null && processor !== null, 'models without a transformers class are rejected earlier');

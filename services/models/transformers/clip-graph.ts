@@ -7,13 +7,7 @@ import { type Add, addingTo } from '@thaw/graph/infer.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { PatchGrid } from '@thaw/graph/layers/rope-3d.ts';
 import { addBlocks } from './add-blocks.ts';
-import type { ClipEncoding, ClipFacts } from './family.ts';
-
-export interface ClipSize {
-  readonly frames: number;
-  readonly height: number;
-  readonly width: number;
-}
+import type { ClipEncoding, ClipFacts, ClipSize } from './family.ts';
 
 /** Name of the layer that a head is attached to. */
 export const clipFeatures = 'patch_grid';

@@ -29,7 +29,7 @@ export interface ExportedConfig {
 export function exportedConfig(graph: Graph, source: object, labels: readonly string[]): ExportedConfig | null {
   const what = 'the trained model';
   const sourceFacts = transformerFacts(source, what);
-  // Video models keep Thaw's own names. Each family's file explains why.
+  // No class has the head of a video model, which keeps Thaw's own names. video/ exports it with a Python module.
   if (!sourceFacts || isVideoTransformer(sourceFacts)) return null;
   const [height = 0, width = height] = inputShapeOf(graph);
   if (isImageTransformer(sourceFacts) && height !== width) return null;

@@ -97,6 +97,30 @@ export interface ClipFamily extends FamilyOf<ClipFacts> {
   >;
   /** Adds the layers after the input, unless they are standard blocks that attend over all patches. */
   readonly encode?: (add: Add, clip: string, facts: ClipFacts, patches: PatchGrid) => ClipEncoding;
+  /** Absent if the family has no export for PyTorch. */
+  readonly torch?: TorchEncoder;
+}
+
+/** How a video encoder is exported to transformers, and used in the Python module that adds the head. */
+export interface TorchEncoder {
+  /** The transformers class of the encoder alone. */
+  readonly className: string;
+  /** Returns that class's config for square frames. */
+  config(facts: ClipFacts, size: ClipSize): object;
+  /** Reverses fold(), and adds the tensors that the class has but the graph does not. Names have no backbone prefix. */
+  complete(tensors: Tensors, facts: ClipFacts): void;
+  /** The Python expression that computes the patch grid's vectors from `self.encoder` and `pixel_values`. */
+  readonly tokens: string;
+  /** The encoder's module in the pretrained AutoModel; absent if that model is the encoder. */
+  readonly submodule?: string;
+  /** Returns the Python statement that fits the pretrained model's `config` to the clip's size. */
+  resizing(size: ClipSize): string;
+}
+
+export interface ClipSize {
+  readonly frames: number;
+  readonly height: number;
+  readonly width: number;
 }
 
 /** The output of a video encoder. */

@@ -14,9 +14,10 @@ import { lastName } from '../keras/stored-layer.ts';
 import { digestOfModel } from '../sources/model-digest.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
-import { type ClipSize, clipGraph } from './clip-graph.ts';
+import { clipGraph } from './clip-graph.ts';
 import {
   type ClipFacts,
+  type ClipSize,
   type ImageFacts,
   isImageTransformer,
   isVideoTransformer,

@@ -15,7 +15,16 @@ function cardOf(formats: Format[], possibleFormats = possible): string {
 
 function factsOf(written: Format[]): ExportFacts {
   const { preprocessing } = job.model;
-  return { task: job.task, preprocessing, written, possible, hasConfig: false, ending: 'softmax' };
+  return {
+    task: job.task,
+    preprocessing,
+    written,
+    possible,
+    hasConfig: false,
+    ending: 'softmax',
+    isForPeft: false,
+    temperature: 1.5,
+  };
 }
 
 it('a later export gives the card of a job that had asked for those formats, and repeating it changes nothing', () => {

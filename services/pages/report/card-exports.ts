@@ -3,13 +3,15 @@
 
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { Format } from '@thaw/graph/export-formats.ts';
+import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
-import { type CardFormats, codeHeading, exportHint } from './code-section.ts';
+import { codeHeading, exportHint } from './code-section.ts';
 import { imageCode } from './image-code.ts';
+import { type VideoFacts, videoCode } from './video-code.ts';
 
 /** A trained model and its exports. */
-export interface ExportFacts extends CardFormats {
+export interface ExportFacts extends VideoFacts {
   readonly task: TaskName;
   readonly preprocessing: object;
   /** Whether the export has the config.json without which transformers.js cannot load a model. */
@@ -35,9 +37,10 @@ export function withExports(card: string, facts: ExportFacts): string {
 }
 
 /** One list item per written format, with the way to load it. */
-export function formatLines({ task, preprocessing, written, hasConfig }: ExportFacts): string[] {
+export function formatLines(facts: ExportFacts): string[] {
+  const { task, written, hasConfig } = facts;
   const onnx = objectiveOf(task).predictions.isGenerative ? 'model/onnx/model.onnx' : 'model/model.onnx';
-  const isForClips = modalityOf(task).inputShape(preprocessing).length === 4;
+  const isForClips = takesClips(facts);
   const items: Readonly<Record<Format, string | null>> = {
     // TensorFlow.js has no layers for video clips.
     tfjs: isForClips ? null : 'TensorFlow.js: `tf.loadLayersModel` of `model/model.json`.',
@@ -47,7 +50,9 @@ export function formatLines({ task, preprocessing, written, hasConfig }: ExportF
     onnx: `onnxruntime${hasConfig ? ' and transformers.js' : ''}: \`${onnx}\`.`,
     savedModel: 'TensorFlow and TF Serving: `tf.saved_model.load("model/saved_model")`.',
     timm: 'PyTorch: `timm.create_model("local-dir:model/timm", pretrained=True)`.',
-    transformers: 'transformers: `AutoModelForImageClassification.from_pretrained("model/transformers")`.',
+    transformers: isForClips
+      ? 'PyTorch and transformers: `model/transformers/video_classifier.py`.'
+      : 'transformers: `AutoModelForImageClassification.from_pretrained("model/transformers")`.',
     gguf: 'llama.cpp: `llama-server -m model/model.gguf`. Ollama: `ollama create NAME -f model/Modelfile`.',
   };
   return Object.entries(items).flatMap(([format, item]) =>
@@ -55,12 +60,25 @@ export function formatLines({ task, preprocessing, written, hasConfig }: ExportF
   );
 }
 
-/** Returns inference examples for other frameworks. Only image classifiers have them. */
+/** The formats for which the card of such a model has example programs. */
+export function shownFormats({ task, preprocessing }: Pick<ExportFacts, 'task' | 'preprocessing'>): Format[] {
+  const { length: rank } = modalityOf(task).inputShape(preprocessing);
+  const { stored } = labelRulesOf(task);
+  if (rank === 4 && (stored === 'class' || stored === 'classSet')) return ['transformers', 'onnx'];
+  return rank === 3 && stored === 'class' ? ['keras', 'timm', 'tfjs'] : [];
+}
+
+/** Returns inference examples for other frameworks. Only image and video classifiers have them. */
 export function codeLines(facts: ExportFacts): string[] {
-  const { task, preprocessing } = facts;
-  const isImageModel = modalityOf(task).inputShape(preprocessing).length === 3;
-  if (!isImageModel || labelRulesOf(task).stored !== 'class') return [];
-  return imageCode(preprocessing as ImageSettings, facts);
+  if (shownFormats(facts).length === 0) return [];
+  const { preprocessing } = facts;
+  return takesClips(facts)
+    ? videoCode(preprocessing as ClipSettings, facts)
+    : imageCode(preprocessing as ImageSettings, facts);
+}
+
+function takesClips({ task, preprocessing }: ExportFacts): boolean {
+  return modalityOf(task).inputShape(preprocessing).length === 4;
 }
 
 /** The start of the sentence that lists the programs which apply the calibration temperature. */

@@ -2,9 +2,6 @@
 
 import type { Format } from '@thaw/graph/export-formats.ts';
 
-/** The formats that the card has code for. */
-export const shownFormats: readonly Format[] = ['keras', 'timm', 'tfjs'];
-
 export const codeHeading = '## Use in other frameworks';
 
 export interface CardFormats {
@@ -27,7 +24,11 @@ interface Example {
 /** Returns nothing if the format does not support the model. A format that was not exported gets its export command. */
 export function exampleLines({ title, format, language, code }: Example, { written, possible }: CardFormats): string[] {
   if (!possible.includes(format)) return [];
-  return [`${title}${written.includes(format) ? '' : exportHint(format)}:`, '', `\`\`\`${language}`, code, '```', ''];
+  return [`${title}${written.includes(format) ? '' : exportHint(format)}:`, '', ...fenced(language, code)];
+}
+
+export function fenced(language: Example['language'], code: string): string[] {
+  return [`\`\`\`${language}`, code, '```', ''];
 }
 
 export function exportHint(format: Format): string {

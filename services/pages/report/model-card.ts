@@ -35,12 +35,14 @@ interface CardFacts {
   readonly hasConfig?: boolean;
   /** The export formats that support this model. */
   readonly possible?: readonly Format[];
+  /** The calibration temperature. */
+  readonly temperature?: number;
 }
 
 export function modelCard(
   job: ResolvedJob,
   report: Report,
-  { origin, isForPeft = false, hasConfig = false, possible = job.output.formats }: CardFacts,
+  { origin, isForPeft = false, hasConfig = false, possible = job.output.formats, temperature = 1 }: CardFacts,
 ): string {
   const stages = retainedStageCount(report);
   const test = definedTest(report.test);
@@ -53,6 +55,9 @@ export function modelCard(
     written: job.output.formats,
     possible,
     hasConfig,
+    isForPeft,
+    temperature,
+    testViews: report.testViews,
     ending: job.train.loss.kind === 'binaryCrossEntropy' ? 'sigmoid' : 'softmax',
   };
   return [

@@ -1,9 +1,46 @@
 // V-JEPA 2 (Assran et al., 2025), a self-supervised video encoder. Its own classifier has four extra blocks that no
-// Thaw head matches, so the classifier is dropped and exports keep Thaw's weight names.
+// Thaw head matches, so the classifier is dropped. The `transformers` export has the encoder alone.
 
 import { z } from 'zod';
 import { count, dropoutRate, encoderFacts, epsilon, patchEncoder } from '../config-fields.ts';
-import type { ClipFamily } from '../family.ts';
+import type { ClipFamily, TorchEncoder } from '../family.ts';
+import { filled } from '../layouts.ts';
+
+const torch: TorchEncoder = {
+  className: 'VJEPA2Model',
+  config: ({ blocks, heads, width, inner, epsilon, patch, tubelet }, { frames, height }) => ({
+    model_type: 'vjepa2',
+    num_hidden_layers: blocks,
+    num_attention_heads: heads,
+    hidden_size: width,
+    // transformers truncates the product, which a rounded ratio could make too small.
+    mlp_ratio: (inner % width === 0 ? inner : inner + 0.5) / width,
+    layer_norm_eps: epsilon,
+    patch_size: patch,
+    tubelet_size: tubelet,
+    crop_size: height,
+    frames_per_clip: frames,
+    pred_num_hidden_layers: 0,
+    pred_num_attention_heads: 1,
+    pred_num_mask_tokens: 1,
+    pred_hidden_size: 1,
+  }),
+  /** The class always has a predictor. This is the smallest one, so that loading reports no missing weights. */
+  complete(tensors, { width }) {
+    const shapes = {
+      'embeddings.mask_tokens': [1, 1, 1, 1],
+      'embeddings.predictor_embeddings.weight': [1, width],
+      'embeddings.predictor_embeddings.bias': [1],
+      'layernorm.weight': [1],
+      'layernorm.bias': [1],
+      'proj.weight': [width, 1],
+      'proj.bias': [width],
+    };
+    for (const [name, shape] of Object.entries(shapes)) tensors.set(`predictor.${name}`, filled(shape, 0));
+  },
+  tokens: 'self.encoder.get_vision_features(pixel_values)',
+  resizing: ({ height }) => `config.crop_size = ${height}`,
+};
 
 export const vjepa2: ClipFamily = {
   type: 'vjepa2',
@@ -46,6 +83,7 @@ export const vjepa2: ClipFamily = {
     }, // biome-ignore format: a table
     classifier: {},
   },
+  torch,
   usual: {
     // Frames that are far apart hide the motion that this model encodes (ADR 36).
     preprocessing: { framesPerSecond: 4, sampling: 'dense' },

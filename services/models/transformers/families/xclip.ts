@@ -1,12 +1,14 @@
 // The vision encoder of X-CLIP (Ni et al., 2022): CLIP's ViT on each frame, with a message token through which the frames
-// attend to each other in every block. The text encoder is dropped, and exports keep Thaw's weight names.
+// attend to each other in every block. The text encoder is dropped.
 
+import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import type { Add } from '@thaw/graph/infer.ts';
 import { z } from 'zod';
 import { addAttention, addMlp } from '../add-blocks.ts';
 import { count, dropoutRate, epsilon } from '../config-fields.ts';
-import type { ClipEncoding, ClipFacts, ClipFamily } from '../family.ts';
+import type { ClipEncoding, ClipFacts, ClipFamily, TorchEncoder } from '../family.ts';
+import { negativeZeros } from '../layouts.ts';
 import { resizePositionEmbeddings, withClassToken } from '../position-embeddings.ts';
 
 const visionConfig = z.object({
@@ -22,6 +24,31 @@ const visionConfig = z.object({
   patch_size: count.default(32),
   num_frames: count.default(8),
 });
+
+const torch: TorchEncoder = {
+  className: 'XCLIPVisionModel',
+  config: ({ blocks, heads, width, inner, epsilon, patch }, { frames, height }) => ({
+    model_type: 'xclip_vision_model',
+    num_hidden_layers: blocks,
+    num_attention_heads: heads,
+    hidden_size: width,
+    intermediate_size: inner,
+    hidden_act: 'quick_gelu',
+    layer_norm_eps: epsilon,
+    patch_size: patch,
+    image_size: height,
+    num_frames: frames,
+  }),
+  /** The class token stays in the first position embedding. */
+  complete(tensors, { width }) {
+    const name = 'embeddings.patch_embedding.weight';
+    const { shape, data } = tensors.get(name) as Tensor;
+    tensors.set(name, { shape: shape.toSpliced(2, 1), data }).set('embeddings.class_embedding', negativeZeros([width]));
+  },
+  tokens: 'self.encoder(pixel_values.flatten(0, 1), interpolate_pos_encoding=True).pooler_output',
+  submodule: 'vision_model',
+  resizing: ({ frames }) => `config.vision_config.num_frames = ${frames}`,
+};
 
 export const xclip: ClipFamily = {
   type: 'xclip',
@@ -56,6 +83,7 @@ export const xclip: ClipFamily = {
   // It was trained on frames that are spread over whole videos.
   usual: { preprocessing: { sampling: 'uniform' }, usualFeatures: { precision: 'float16' }, keepsCrop: true },
   encode,
+  torch,
 
   /** Gives the patch kernel a time axis, resizes the position embeddings, and folds the class token into the first one. */
   fold(tensors, _facts, graph: Graph) {

@@ -4,7 +4,7 @@
 import type { ClipWindow, FrameGeometry } from './clip-frames.ts';
 
 /** Scaler flags that give bitwise identical output on every CPU. */
-const bicubic = 'flags=bicubic+accurate_rnd+bitexact';
+export const bicubic = 'flags=bicubic+accurate_rnd+bitexact';
 /** For frames that were resized before. A second bicubic pass would remove a tenth of their fine detail. */
 export const sharpScaling = 'param0=4:flags=lanczos+accurate_rnd+bitexact';
 /** Equal input and output settings leave YUV values as they are. RGB becomes full-range BT.601. */
