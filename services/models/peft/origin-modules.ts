@@ -31,14 +31,14 @@ export function transformersOrigin(facts: TransformerFacts): Origin {
   };
 }
 
-/** The modules of a video encoder in the pretrained AutoModel. Its patch kernel has another layout than PEFT's adapters. */
+/** The modules of a video encoder in the pretrained AutoModel. */
 export function videoOrigin({ facts, torch }: VideoEncoder): Origin {
   const { moduleOf } = transformersOrigin(facts);
   const prefix = torch.submodule ? `${torch.submodule}.` : '';
   return {
     moduleOf(path) {
-      const module = path === 'backbone/patches' ? null : moduleOf(path);
-      return module && { name: prefix + module.name.slice(facts.family.names.backbone.length) };
+      const module = moduleOf(path);
+      return module && { ...module, name: prefix + module.name.slice(facts.family.names.backbone.length) };
     },
     hasInputsFirst: false,
   };

@@ -104,8 +104,9 @@ function takeModules(file: PeftFile, adaptable: readonly Layer[], config: PeftCo
       throw invalid(what, `the adapter at ${name} matches no adaptable layer of spec.model.source; ${mergeFirst}`);
     const module = stored.name.replace(/\.lora_A\.weight$/, '');
     const rank = config.rankOf(module);
-    const [outputs = 0, inputs = 0, ...window] = originShape(layer.weights[0]?.shape ?? [], { hasInputsFirst: false });
-    const parts = origin.moduleOf(layer.path)?.part?.count ?? 1;
+    const [outputs = 0, inputs = 0, ...axes] = originShape(layer.weights[0]?.shape ?? [], { hasInputsFirst: false });
+    const { part, isPerFrame } = origin.moduleOf(layer.path) ?? {};
+    const [parts, window] = [part?.count ?? 1, isPerFrame ? axes.slice(1) : axes];
     const down = takeTensor(file, key, [rank, inputs, ...window]);
     const up = takeTensor(file, `${name}.lora_B.weight`, [parts * outputs, rank, ...window.map(() => 1)]);
     modules.set(name, { name, rank, scale: config.scaleOf(module), down, up });

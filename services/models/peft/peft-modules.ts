@@ -5,13 +5,21 @@ import { transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { adapterKernels } from '@thaw/graph/adapters/adapters.ts';
 import type { Adapter } from '@thaw/graph/graph.ts';
-import { fromOriginLayout, splitColumns, toOriginLayout } from '../transformers/layouts.ts';
+import {
+  fromOriginLayout,
+  splitColumns,
+  toOriginLayout,
+  withoutTimeAxis,
+  withTimeAxis,
+} from '../transformers/layouts.ts';
 
 /** The PyTorch module that a layer corresponds to, fully or in part. */
 export interface OriginModule {
   readonly name: string;
   /** The layer's index among `count` equal slices of a fused module's outputs; absent if the module is not fused. */
   readonly part?: { readonly index: number; readonly count: number };
+  /** Set if the module is a 2D convolution of each frame, and the layer a 3D convolution with a window of one frame. */
+  readonly isPerFrame?: true;
 }
 
 /** Finds the module for a layer path; null if the PyTorch model has no such layer. */
@@ -38,7 +46,7 @@ export function toPeftModules(
     const module = moduleOf(adapter.layer);
     if (!module) return null;
     const [down, up] = adapterKernels(adapter).map((name) => weights.get(name)) as [Tensor, Tensor];
-    const part = { index: 0, count: 1, ...module.part, adapter, down, up };
+    const part = { index: 0, count: 1, ...module.part, isPerFrame: module.isPerFrame === true, adapter, down, up };
     byModule.set(module.name, [...(byModule.get(module.name) ?? []), part]);
   }
   return [...byModule].map(([name, parts]) => joined(name, parts));
@@ -48,6 +56,7 @@ export function toPeftModules(
 interface Part {
   readonly index: number;
   readonly count: number;
+  readonly isPerFrame: boolean;
   readonly adapter: Adapter;
   readonly down: Tensor;
   readonly up: Tensor;
@@ -57,8 +66,9 @@ interface Part {
 function joined(name: string, parts: readonly Part[]): PeftModule {
   const [first] = parts as readonly [Part];
   const { scale, rank: firstRank } = first.adapter;
-  if (first.count === 1)
-    return { name, rank: firstRank, scale, down: toOriginLayout(first.down), up: toOriginLayout(first.up) };
+  const stored = (kernel: Tensor): Tensor =>
+    first.isPerFrame ? withoutTimeAxis(toOriginLayout(kernel)) : toOriginLayout(kernel);
+  if (first.count === 1) return { name, rank: firstRank, scale, down: stored(first.down), up: stored(first.up) };
   const rank = parts.reduce((sum, { adapter }) => sum + adapter.rank, 0);
   const outputs = first.up.shape.at(-1) as number;
   const up = { shape: [rank, first.count * outputs], data: new Float32Array(rank * first.count * outputs) };
@@ -98,7 +108,8 @@ export function fromPeftModules(
     const origin = moduleOf(layer);
     const module = origin && modules.get(origin.name);
     if (!module) continue;
-    const [down, up] = [fromOriginLayout(module.down), fromOriginLayout(module.up)];
+    const read = (kernel: Tensor): Tensor => fromOriginLayout(origin.isPerFrame ? withTimeAxis(kernel) : kernel);
+    const [down, up] = [read(module.down), read(module.up)];
     const slice = origin.part ? adapterSlice(down, up, origin.part) : { rank: module.rank, down, up };
     if (!slice) continue;
     const adapter = { layer, rank: slice.rank, scale: module.scale };

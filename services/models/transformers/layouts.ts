@@ -13,6 +13,22 @@ export function channelsFirst(kernel: Tensor): Tensor {
   return storedFormOf(kernel) ? largeTensor(shape, { type: 'F32' }, values) : { shape, data: values() };
 }
 
+/** Converts [frames, height, width, in, out] to [out, in, frames, height, width]. */
+function channelsFirst3d({ shape, data }: Tensor): Tensor {
+  const [window, [inputs = 0, outputs = 0]] = [shape.slice(0, 3), shape.slice(3)];
+  const flat = { shape: [1, elementsOf(window), inputs, outputs], data };
+  return { shape: [outputs, inputs, ...window], data: valuesByChannel(flat) };
+}
+
+/** Turns PyTorch's 3D kernel of one frame into a 2D kernel. */
+export function withoutTimeAxis({ shape, data }: Tensor): Tensor {
+  return { shape: shape.toSpliced(2, 1), data };
+}
+
+export function withTimeAxis({ shape, data }: Tensor): Tensor {
+  return { shape: shape.toSpliced(2, 0, 1), data };
+}
+
 function valuesByChannel({ shape, data }: Tensor): Float32Array {
   const [height = 0, width = 0, inputs = 0, outputs = 0] = shape;
   const flat = { shape: [height * width * inputs, outputs], data };
@@ -61,12 +77,13 @@ export function joinColumns(parts: readonly Tensor[]): Tensor {
 
 /** Converts a weight to PyTorch's layout. A model with `hasInputsFirst`, such as GPT-2, stores matrices as Thaw does. */
 export function toOriginLayout(tensor: Tensor, { hasInputsFirst = false } = {}): Tensor {
+  if (tensor.shape.length === 5) return channelsFirst3d(tensor);
   if (tensor.shape.length === 4) return channelsFirst(tensor);
   return tensor.shape.length === 2 && !hasInputsFirst ? transposed(tensor) : tensor;
 }
 
 export function fromOriginLayout(tensor: Tensor, { hasInputsFirst = false } = {}): Tensor {
-  if (tensor.shape.length === 4) return channelsLast(tensor);
+  if (tensor.shape.length >= 4) return channelsLast(tensor);
   return tensor.shape.length === 2 && !hasInputsFirst ? transposed(tensor) : tensor;
 }
 

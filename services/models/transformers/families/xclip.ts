@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { addAttention, addMlp } from '../add-blocks.ts';
 import { count, dropoutRate, epsilon } from '../config-fields.ts';
 import type { ClipEncoding, ClipFacts, ClipFamily, TorchEncoder } from '../family.ts';
-import { negativeZeros } from '../layouts.ts';
+import { negativeZeros, withoutTimeAxis, withTimeAxis } from '../layouts.ts';
 import { resizePositionEmbeddings, withClassToken } from '../position-embeddings.ts';
 
 const visionConfig = z.object({
@@ -42,8 +42,8 @@ const torch: TorchEncoder = {
   /** The class token stays in the first position embedding. */
   complete(tensors, { width }) {
     const name = 'embeddings.patch_embedding.weight';
-    const { shape, data } = tensors.get(name) as Tensor;
-    tensors.set(name, { shape: shape.toSpliced(2, 1), data }).set('embeddings.class_embedding', negativeZeros([width]));
+    tensors.set(name, withoutTimeAxis(tensors.get(name) as Tensor));
+    tensors.set('embeddings.class_embedding', negativeZeros([width]));
   },
   tokens: 'self.encoder(pixel_values.flatten(0, 1), interpolate_pos_encoding=True).pooler_output',
   submodule: 'vision_model',
@@ -84,6 +84,7 @@ export const xclip: ClipFamily = {
   usual: { preprocessing: { sampling: 'uniform' }, usualFeatures: { precision: 'float16' }, keepsCrop: true },
   encode,
   torch,
+  moduleOf: (name) => (name.endsWith('.patch_embedding') ? { name, isPerFrame: true } : { name }),
 
   /** Gives the patch kernel a time axis, resizes the position embeddings, and folds the class token into the first one. */
   fold(tensors, _facts, graph: Graph) {
@@ -93,7 +94,7 @@ export const xclip: ClipFamily = {
     if (!kernel || !table || !token) return void tensors.delete(tableName);
     const [, rows = 0, columns = 0] = graph.layers.find(({ kind }) => kind === 'Conv3D')?.outputShape ?? [];
     const resized = resizePositionEmbeddings(table, [rows, columns], { tokens: 1, antialias: false });
-    tensors.set(kernelName, { shape: kernel.shape.toSpliced(2, 0, 1), data: kernel.data });
+    tensors.set(kernelName, withTimeAxis(kernel));
     tensors.set(tableName, withClassToken(resized, token));
   },
 };

@@ -1,8 +1,7 @@
 // Recognizes a transformers video encoder in a trained graph, and converts it back. The graph alone decides, so this also
 // works for a model of an earlier release and for one that continued from another, which have no config.json.
 
-import { transposed } from '@thaw/common/tensors/layouts.ts';
-import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
@@ -43,7 +42,10 @@ export function encoderTensors({ facts, torch, layers }: VideoEncoder, weights: 
   for (const { name } of layers.flatMap((layer) => layer.weights)) {
     const stored = originName(facts, `backbone/${ownName(name)}`) as string;
     const tensor = weights.get(name) as Tensor;
-    tensors.set(stored.slice(facts.family.names.backbone.length), name.endsWith('/kernel') ? kernelOf(tensor) : tensor);
+    tensors.set(
+      stored.slice(facts.family.names.backbone.length),
+      name.endsWith('/kernel') ? toOriginLayout(tensor) : tensor,
+    );
   }
   torch.complete(tensors, facts);
   return tensors;
@@ -75,12 +77,4 @@ function structureOf(layers: readonly Layer[]): string {
   return JSON.stringify(
     layers.map((layer) => [ownName(layer.path), layer.kind, layer.outputShape, activationOf(layer)]),
   );
-}
-
-/** Converts a kernel to PyTorch's layout. A 3D one becomes [out, in, frames, height, width]. */
-function kernelOf(kernel: Tensor): Tensor {
-  if (kernel.shape.length < 5) return transposed(kernel);
-  const [window, [inputs = 0, outputs = 0]] = [kernel.shape.slice(0, 3), kernel.shape.slice(3)];
-  const { data } = toOriginLayout({ shape: [1, elementsOf(window), inputs, outputs], data: kernel.data });
-  return { shape: [outputs, inputs, ...window], data };
 }
