@@ -21,7 +21,8 @@ const address = await serveHttp({ after }, async (request, response) => {
   const { pathname, search } = new URL(request.url ?? '', 'http://host');
   if (pathname.startsWith('/api/')) {
     tracked.push(`${request.url} ${await text(request)}`);
-    return void response.end(JSON.stringify({ experiment: { experiment_id: '1' }, run: { info: { run_id: 'a' } } }));
+    const info = { run_id: 'a', artifact_uri: 'mlflow-artifacts:/1/a/artifacts' };
+    return void response.end(JSON.stringify({ experiment: { experiment_id: '1' }, run: { info } }));
   }
   if (!pathname.endsWith('.png') && search !== `?sig=${secret}`) return void response.writeHead(403).end();
   await readFile(at(pathname)).then(
@@ -68,6 +69,12 @@ it('the secret is only in the job file that a resume needs', async () => {
     printed.filter((one) => one.includes(secret)),
     [],
   );
+});
+
+it('MLflow gets the model card and the figures, without samples, their names or local paths', () => {
+  const uploads = tracked.filter((one) => one.includes('/mlflow-artifacts/artifacts/'));
+  assert.match(uploads.join(), /model-card\.md # .*figures\.html .*Confusion matrix.*<svg/s);
+  for (const word of [sampleName, cwd, 'data:image']) assert.ok(!uploads.join().includes(word), word);
 });
 
 it('other users cannot enter the output folder', async () => assert.equal((await stat(at('out'))).mode & 0o77, 0));

@@ -15,6 +15,7 @@ import { mlflowFolder } from './mlflow/mlflow-folder.ts';
 import { mlflowServer } from './mlflow/mlflow-server.ts';
 import type { MlflowStore } from './mlflow/mlflow-store.ts';
 import { openMlflowTracker } from './mlflow/mlflow-tracker.ts';
+import { runArtifacts } from './run-artifacts.ts';
 import { openTensorboard } from './tensorboard/tensorboard-folder.ts';
 import { type TrackedJob, type TrackedRun, trackRun } from './track-run.ts';
 
@@ -53,6 +54,7 @@ export function startTracking(options: TrackingOptions): Pick<TrackedRun, 'close
           openMlflowTracker({
             out,
             parameters,
+            artifacts: () => runArtifacts(out),
             user: userName(),
             startedAt: now,
             record: files.mlflow,

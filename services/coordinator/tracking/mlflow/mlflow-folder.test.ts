@@ -17,9 +17,11 @@ test("the MLflow folder store writes metrics, params and meta.yaml in MLflow's f
   await store.logBatch(id, { metrics: [{ ...metric, value: 0.5, step: 0 }], params: [{ key: 'seed', value: '7' }] });
   await store.logBatch(id, { metrics: [{ ...metric, value: 0.25, step: 1 }] });
   await store.updateRun(id, 'FINISHED', 9);
+  await store.logArtifacts(id, [{ name: 'model-card.md', text: '# a' }]);
   const read = (name: string): Promise<string> => readFile(path.join(folder, 'mlruns', experimentId, id, name), 'utf8');
   assert.equal(await read('metrics/loss'), '7 0.5 0\n7 0.25 1\n');
   assert.equal(await read('params/seed'), '7');
+  assert.equal(await read('artifacts/model-card.md'), '# a');
   const meta = await read('meta.yaml');
   for (const line of ['status: 3', 'end_time: 9', 'start_time: 1', `experiment_id: "${experimentId}"`])
     assert.ok(meta.split('\n').includes(line), `${line} is not in\n${meta}`);

@@ -86,6 +86,10 @@ export function mlflowFolder(root: string, now: () => number): MlflowStore {
       const meta = await readMeta(folder);
       await writeMeta(folder, { ...meta, status: statusNumbers[status], end_time: endTime });
     },
+    async logArtifacts(runId, artifacts) {
+      const folder = path.join(await folderOf(runId), 'artifacts');
+      for (const { name, text } of artifacts) await writeFileAtomic(path.join(folder, name), text, 'logging to MLflow');
+    },
   };
 }
 

@@ -2,9 +2,10 @@
 // resumed job continues the same run.
 
 import { readFile } from 'node:fs/promises';
+import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import type { Parameters } from '../job-parameters.ts';
-import { type KeyValue, type MlflowBatch, MlflowRefusal, type MlflowStore } from './mlflow-store.ts';
+import { type Artifact, type KeyValue, type MlflowBatch, MlflowRefusal, type MlflowStore } from './mlflow-store.ts';
 import type { MlflowUpdate } from './mlflow-updates.ts';
 
 export interface MlflowRunOptions {
@@ -24,6 +25,8 @@ export interface MlflowRunOptions {
   /** The file that records the MLflow run id. */
   readonly record: string;
   readonly parameters: Parameters;
+  /** Reads the files of a run that has succeeded. */
+  readonly artifacts: () => Promise<readonly Artifact[]>;
 }
 
 export interface MlflowRun {
@@ -32,6 +35,9 @@ export interface MlflowRun {
   /** Throws MlflowRefusal if MLflow rejects part of the update. The rest is still sent. */
   send(update: MlflowUpdate): Promise<void>;
 }
+
+/** The run is complete in MLflow except for its files. */
+export class ArtifactsRefusal extends MlflowRefusal {}
 
 const recordVersion = 1;
 
@@ -80,6 +86,7 @@ export async function openMlflowRun(options: MlflowRunOptions): Promise<MlflowRu
       if (metrics.length + tags.length > 0)
         refusal = (await refusalOf(store.logBatch(runId, { metrics, tags: tags.map(shortened) }))) ?? refusal;
       if (status) await store.updateRun(runId, status.name, status.endTime);
+      if (status?.name === 'FINISHED') refusal = (await logArtifacts(store, runId, options)) ?? refusal;
       if (sequence > 0) await saveRecord({ sequence });
       if (refusal) throw refusal;
     },
@@ -120,6 +127,21 @@ async function logParameters(
     refusal = (await refusalOf(store.logBatch(runId, batch))) ?? refusal;
   }
   return refusal;
+}
+
+/** Returns any failure as a rejection: the run is over, and its metrics and status must not count as unsent. */
+async function logArtifacts(
+  store: MlflowStore,
+  runId: string,
+  options: MlflowRunOptions,
+): Promise<MlflowRefusal | null> {
+  try {
+    const artifacts = await options.artifacts();
+    if (artifacts.length > 0) await store.logArtifacts(runId, artifacts);
+    return null;
+  } catch (thrown) {
+    return new ArtifactsRefusal(`could not upload the model card and the figures: ${reasonOf(thrown)}`);
+  }
 }
 
 /** Returns MLflow's permanent rejection, or null on success. Throws transient errors. */

@@ -127,3 +127,18 @@ test('the MLflow client sends the expected REST requests to create, log to and f
     ],
   );
 });
+
+test("the MLflow client uploads artifacts through the tracking server's proxy, and to no other store", async () => {
+  const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '', token: 'T' });
+  const storedAt = (uri: string) => answers.push([200, { run: { info: { artifact_uri: uri } } }]);
+  const artifacts = [{ name: 'model-card.md', text: '# pets' }];
+  storedAt('mlflow-artifacts:/5/r/artifacts');
+  await store.logArtifacts('r', artifacts);
+  assert.deepEqual(
+    [asked.at(-1), bodies.at(-1)],
+    [{ what: 'PUT /api/2.0/mlflow-artifacts/artifacts/5/r/artifacts/model-card.md', as: 'Bearer T' }, '# pets'],
+  );
+  storedAt('/var/mlruns/5/r/artifacts');
+  await assert.rejects(store.logArtifacts('r', artifacts), MlflowRefusal);
+  assert.equal(asked.at(-1)?.what, 'GET /api/2.0/mlflow/runs/get?run_id=r');
+});

@@ -13,23 +13,28 @@ const quotedCharactersMax = 300;
 export async function mlflowServer(env: MlflowEnvironment): Promise<MlflowStore> {
   const { username, password, origin, pathname } = new URL(env.trackingUri);
   const authorization = await authorizationOf(env, [username, password].map(decodeURIComponent));
-  const base = `${origin}${pathname.replace(/\/+$/, '')}/api/2.0/mlflow`;
+  const base = `${origin}${pathname.replace(/\/+$/, '')}/api/2.0`;
 
+  const send = async (method: 'GET' | 'POST' | 'PUT', endpoint: string, body?: string): Promise<string> => {
+    const type = method === 'PUT' ? 'application/octet-stream' : 'application/json';
+    const response = await fetchExternal(new URL(`${base}/${endpoint}`), {
+      method,
+      headers: { 'content-type': type, ...(authorization && { authorization }) },
+      signal: AbortSignal.timeout(requestMilliseconds),
+      ...(body !== undefined && { body }),
+    });
+    const text = await response.text();
+    if (response.ok) return text;
+    throw refusalOf(response.status, text);
+  };
   const request = async <T>(
     method: 'GET' | 'POST',
     endpoint: string,
     fields: Readonly<Record<string, unknown>>,
   ): Promise<T> => {
     const query = method === 'GET' ? `?${new URLSearchParams(fields as Record<string, string>)}` : '';
-    const response = await fetchExternal(new URL(`${base}/${endpoint}${query}`), {
-      method,
-      headers: { 'content-type': 'application/json', ...(authorization && { authorization }) },
-      signal: AbortSignal.timeout(requestMilliseconds),
-      ...(method === 'POST' && { body: JSON.stringify(fields) }),
-    });
-    const text = await response.text();
-    if (response.ok) return JSON.parse(text || '{}') as T;
-    throw refusalOf(response.status, text);
+    const body = method === 'POST' ? JSON.stringify(fields) : undefined;
+    return JSON.parse((await send(method, `mlflow/${endpoint}${query}`, body)) || '{}') as T;
   };
 
   return {
@@ -58,7 +63,24 @@ export async function mlflowServer(env: MlflowEnvironment): Promise<MlflowStore>
     async updateRun(runId, status, endTime) {
       await request('POST', 'runs/update', { run_id: runId, status, ...(endTime !== null && { end_time: endTime }) });
     },
+    async logArtifacts(runId, artifacts) {
+      const { run } = await request<FoundRun>('GET', 'runs/get', { run_id: runId });
+      const folder = proxiedFolder(run.info.artifact_uri ?? '');
+      for (const { name, text } of artifacts) await send('PUT', `mlflow-artifacts/artifacts${folder}/${name}`, text);
+    },
   };
+}
+
+interface FoundRun {
+  readonly run: { readonly info: { readonly artifact_uri?: string } };
+}
+
+/** Returns a run's folder in the server's artifact proxy. Thaw has no credentials for a store that clients write directly. */
+function proxiedFolder(artifactUri: string): string {
+  if (artifactUri.startsWith('mlflow-artifacts:')) return new URL(artifactUri).pathname.replace(/\/+$/, '');
+  throw new MlflowRefusal(
+    "the server does not proxy this experiment's artifacts; start it with --serve-artifacts, and use a new experiment",
+  );
 }
 
 interface FoundExperiment {

@@ -28,6 +28,12 @@ export interface NewRun {
   readonly startTime: number;
 }
 
+export interface Artifact {
+  /** A file name without folders. */
+  readonly name: string;
+  readonly text: string;
+}
+
 export interface MlflowStore {
   /** Returns the experiment's id, creating the experiment if necessary. */
   experimentOf(name: string): Promise<string>;
@@ -36,6 +42,8 @@ export interface MlflowStore {
   /** Throws MlflowRefusal for permanent errors. */
   logBatch(runId: string, batch: MlflowBatch): Promise<void>;
   updateRun(runId: string, status: MlflowStatus, endTime: number | null): Promise<void>;
+  /** Replaces artifacts with the same names. */
+  logArtifacts(runId: string, artifacts: readonly Artifact[]): Promise<void>;
 }
 
 /** A permanent rejection by MLflow. All other errors count as transient. */

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { after, test } from 'node:test';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { RunUpdate, Tracker } from '../tracker.ts';
-import { type MlflowBatch, MlflowRefusal, type MlflowStore, type NewRun } from './mlflow-store.ts';
+import { type Artifact, type MlflowBatch, MlflowRefusal, type MlflowStore, type NewRun } from './mlflow-store.ts';
 import { type MlflowOptions, openMlflowTracker } from './mlflow-tracker.ts';
 
 const folder = await temporaryFolder({ after });
@@ -12,6 +12,7 @@ const folder = await temporaryFolder({ after });
 class Server implements MlflowStore {
   readonly runs = new Map<string, { batches: MlflowBatch[]; status: string }>();
   readonly begun: NewRun[] = [];
+  readonly artifacts: Artifact[] = [];
   reason: Error | null = null;
   failures = 0;
 
@@ -34,6 +35,9 @@ class Server implements MlflowStore {
   async updateRun(id: string, status: string): Promise<void> {
     this.#orFail();
     (this.runs.get(id) as { status: string }).status = status;
+  }
+  async logArtifacts(_id: string, artifacts: readonly Artifact[]): Promise<void> {
+    this.artifacts.push(...artifacts);
   }
   #orFail(): void {
     if (!this.reason) return;
@@ -59,6 +63,8 @@ const succeeded: RunUpdate = {
   losses: [],
 };
 
+const card = { name: 'model-card.md', text: '# pets' };
+
 function show(
   server: Server,
   name: string,
@@ -76,6 +82,7 @@ function show(
     out: '/out',
     record: path.join(folder, `${name}.json`),
     parameters: { seed: 7 },
+    artifacts: async () => [card],
     warn: (text) => void warnings.push(text),
     paceMilliseconds: 1,
     retryMilliseconds: 5,
@@ -254,4 +261,26 @@ test('run tags that MLflow rejects cause a warning, and parameters and metrics a
     [{ params: [{ key: 'seed', value: '7' }] }, 1],
   );
   assert.match(opening.warnings.join(), /: no tags; .*skipped$/);
+});
+
+test('a run gets its artifacts once, when it succeeds', async () => {
+  const server = new Server();
+  const tracker = await show(server, 'artifacts');
+  await tracker.add(epochs(0));
+  await until(() => server.metrics().length > 0);
+  assert.deepEqual(server.artifacts, []);
+  await tracker.add(succeeded);
+  await tracker.close();
+  assert.deepEqual(server.artifacts, [card]);
+});
+
+test('a failed upload of the artifacts causes one warning, and the run still finishes in MLflow', async () => {
+  const server = new Server();
+  server.logArtifacts = () => Promise.reject(new Error('HTTP status 500: no bucket'));
+  const opening = show(server, 'no-bucket');
+  const tracker = await opening;
+  await tracker.add(succeeded);
+  await tracker.close();
+  assert.deepEqual([server.runs.get('run-0')?.status, opening.warnings.length], ['FINISHED', 1]);
+  assert.match(opening.warnings[0] ?? '', /model card.*no bucket$/);
 });

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
 import type { Tracker } from '../tracker.ts';
-import { type MlflowRunOptions, openMlflowRun } from './mlflow-run.ts';
+import { ArtifactsRefusal, type MlflowRunOptions, openMlflowRun } from './mlflow-run.ts';
 import { MlflowRefusal } from './mlflow-store.ts';
 import { type MlflowUpdate, mergeUpdates, mlflowUpdates } from './mlflow-updates.ts';
 
@@ -45,7 +45,8 @@ export async function openMlflowTracker(options: MlflowOptions): Promise<Tracker
       const isRefused = thrown instanceof MlflowRefusal;
       isUnreachable = !isRefused;
       const later = isRefused ? 'the rejected values are skipped' : 'logging will be retried';
-      warnOnce(`MLflow at ${location}: ${reason}; training continues, and ${later}`);
+      if (thrown instanceof ArtifactsRefusal) warn(`MLflow at ${location}: ${reason}`);
+      else warnOnce(`MLflow at ${location}: ${reason}; training continues, and ${later}`);
       return isRefused;
     }
   };

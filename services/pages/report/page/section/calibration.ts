@@ -14,7 +14,7 @@ import type { PageData } from '../page-data.ts';
 const smallError = 0.02;
 
 /** The section, which only classifiers have. */
-export function calibrationSection({ report }: PageData): readonly Section[] {
+export function calibrationSection({ report }: Pick<PageData, 'report'>): readonly Section[] {
   const test = classifierTest(report.test);
   return test ? [sectionOf(test)] : [];
 }

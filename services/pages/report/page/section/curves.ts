@@ -11,7 +11,7 @@ import type { PageData } from '../page-data.ts';
 /** Maximum number of rows in the epoch table. The event log has all epochs. */
 const rowsMax = 1000;
 
-export function curvesSection({ report, history }: PageData): Section {
+export function curvesSection({ report, history }: Pick<PageData, 'report' | 'history'>): Section {
   const { epochs, epochsMissing } = history;
   const charts: Insert =
     epochs.length === 0 ? note('No epoch was trained.') : chartsMarkup(epochCharts(chartedRun(report, epochs)));

@@ -10,7 +10,7 @@ import type { EpochMetrics } from '../../../run-history.ts';
 import type { PageData } from '../page-data.ts';
 import { chartedRun } from './curves.ts';
 
-export function forgettingSection({ report, history }: PageData): readonly Section[] {
+export function forgettingSection({ report, history }: Pick<PageData, 'report' | 'history'>): readonly Section[] {
   const { oldTask, test } = report;
   if (!oldTask) return [];
   const { before, after, maxDrop, onExceed } = oldTask;

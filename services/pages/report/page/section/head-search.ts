@@ -7,7 +7,7 @@ import type { HeadScore } from '@thaw/tasks/evaluation/measurements.ts';
 import { note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
-export function headSearchSection({ report: { head } }: PageData): readonly Section[] {
+export function headSearchSection({ report: { head } }: Pick<PageData, 'report'>): readonly Section[] {
   if (!head) return [];
   const table = tableMarkup<HeadScore>({
     caption: 'Cross-validated accuracy, or average precision for tags, on training and validation clips',

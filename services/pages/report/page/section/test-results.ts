@@ -16,7 +16,7 @@ const pairsMax = 30;
 
 type Test = Omit<ClassifierTest, 'epoch' | 'badSamples'>;
 
-export function testResultsSection({ report }: PageData): Section {
+export function testResultsSection({ report }: Pick<PageData, 'report'>): Section {
   return { id: 'test', title: 'Test', body: [testSummaryNote(report), ...testTables(report.test)] };
 }
 
