@@ -29,8 +29,8 @@ export function videoCode(settings: ClipSettings, facts: VideoFacts): string[] {
   return [
     codeHeading,
     '',
-    'Each program starts with this code, which needs `pip install av numpy`. It reads the whole video as one clip, and',
-    'does not tone-map HDR video or repair damaged files. `probabilities` has the order of `model/labels.json`.',
+    'Each program starts with this code, which needs `pip install av numpy`. It reads a whole video as one clip. The file',
+    'must be undamaged and state its duration, and HDR is not tone-mapped. `probabilities` has the order of `model/labels.json`.',
     '',
     ...fenced('python', readingCode(settings, facts.testViews)),
     ...programs,

@@ -66,12 +66,13 @@ const cases: Readonly<Record<string, Case>> = {
 const folder = await mkdtemp(path.join(tmpdir(), 'thaw-video-card-'));
 try {
   const classes = (await readdir(path.join(data, 'train'))).sort();
-  // The validation clips are cut from the training videos, so that LoRA lowers their loss and is not rolled back.
-  for (const name of classes.slice(0, 4))
-    for (const [i, file] of (await videosOf('train', name)).slice(0, 14).entries()) {
-      const split = i === 13 ? 'test' : i % 3 === 1 ? 'val' : 'train';
-      await cp(file, path.join(folder, 'clips', split, name, path.basename(file)));
-    }
+  // The LoRA stage must not be rolled back. It is validated on its own training clips, of which the head has seen half.
+  for (const name of classes.slice(0, 4)) {
+    const train = (await videosOf('train', name)).filter((_, i) => i % 8 === 0).slice(0, 4);
+    const test = (await videosOf('test', name)).slice(0, 1);
+    for (const [split, videos] of Object.entries({ train, val: train, test }))
+      for (const file of videos) await cp(file, path.join(folder, 'clips', split, name, path.basename(file)));
+  }
   const all = (await Promise.all(classes.map((name) => videosOf('test', name)))).flat();
   const files = Array.from({ length: 20 }, (_, i) => all[Math.floor((i * all.length) / 20)] as string);
   for (const [name, one] of Object.entries(cases)) if (new RegExp(pattern).test(name)) await check(name, one, files);
@@ -92,7 +93,11 @@ async function check(
     task: 'videoClassification',
     model,
     data: { source: 'clips', shards: 1, split: { official: true }, augment: [], testViews },
-    train: { optimizer: { adamw: { learningRate: 5e-4 } }, microBatch: 4, schedule: { preset: 'lp-lora', epochs: 4 } },
+    train: {
+      optimizer: { adamw: { learningRate: 1e-3 } },
+      microBatch: 4,
+      schedule: { preset: 'lp-lora', epochs: 4, headSamples: 8 },
+    },
     output: { metric: 'loss', calibrate },
   };
   await writeFile(path.join(folder, 'job.yaml'), JSON.stringify(job));

@@ -1,6 +1,7 @@
 // Recognizes a transformers video encoder in a trained graph, and converts it back. The graph alone decides, so this also
 // works for a model of an earlier release and for one that continued from another, which have no config.json.
 
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
@@ -30,8 +31,7 @@ export function videoEncoderOf(graph: Graph): VideoEncoder | null {
   const size = { frames, height, width };
   for (const family of transformerFamilies.filter((one): one is ClipFamily => 'torch' in one)) {
     const facts = { ...family.config.parse({}), ...sizes, family };
-    const isSame = structureOf(clipGraph(facts, size).layers) === structureOf(layers);
-    if (isSame && family.torch) return { facts, torch: family.torch, size, layers };
+    if (family.torch && isEncoder(layers, facts, size)) return { facts, torch: family.torch, size, layers };
   }
   return null;
 }
@@ -71,6 +71,16 @@ function sizesIn(layers: readonly Layer[]) {
     tubelet,
     patch,
   };
+}
+
+function isEncoder(layers: readonly Layer[], facts: ClipFacts, size: ClipSize): boolean {
+  try {
+    return structureOf(clipGraph(facts, size).layers) === structureOf(layers);
+  } catch (thrown) {
+    // The sizes of another family's model may be impossible in this one.
+    if (thrown instanceof ThawError && thrown.code === 'ModelInvalid') return false;
+    throw thrown;
+  }
 }
 
 function structureOf(layers: readonly Layer[]): string {
