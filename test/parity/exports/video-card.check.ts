@@ -94,7 +94,7 @@ async function check(
     model,
     data: { source: 'clips', shards: 1, split: { official: true }, augment: [], testViews },
     train: {
-      optimizer: { adamw: { learningRate: 1e-3 } },
+      optimizer: { adamw: { learningRate: name.startsWith('V-JEPA') ? 4e-3 : 1e-3 } },
       microBatch: 4,
       schedule: { preset: 'lp-lora', epochs: 4, headSamples: 8 },
     },
@@ -122,22 +122,29 @@ async function check(
     ([runtime, program]) => [runtime, differenceOf(program)] as const,
   );
   // The comparison would prove nothing about the adapters if they had no effect.
-  const zeroed = '$&\n[p.data.zero_() for n, p in model.named_parameters() if "lora_B" in n]';
+  const zeroed = '$&; [p.data.zero_() for n, p in model.named_parameters() if "lora_B" in n]';
   const effect = differenceOf(peft.replace('video_classifier.load()', zeroed));
   const text = differences.map(([runtime, difference]) => `${runtime} ${difference.toExponential(1)}`).join(', ');
   console.log(`${name}: max difference on ${files.length} videos: ${text}; without the adapters ${effect.toFixed(3)}`);
   if (effect <= differenceMax || differences.some(([, one]) => !(one <= differenceMax))) process.exitCode = 1;
 }
 
-/** Runs the program in one process, once for each file in place of "FILE". Returns all probabilities. */
+/** Runs the program until it has loaded the model, and the rest once for each file in place of "FILE". Returns all probabilities. */
 function run(program: string, cwd: string, files: readonly string[]): number[] {
+  const loaded = program.indexOf('\n', program.indexOf('\nmodel = ') + 1);
   const driver = `import json, sys
-found = []
-for file in sys.argv[2:]:
-    names = {}
-    exec(sys.argv[1].replace('"FILE"', repr(file)), names)
+found, names = [], {}
+exec(sys.argv[1], names)
+for file in sys.argv[3:]:
+    exec(sys.argv[2].replace('"FILE"', repr(file)), names)
     found += names["probabilities"].tolist()
 print(json.dumps(found))`;
   const env = { ...process.env, HF_HUB_DISABLE_PROGRESS_BARS: '1', OMP_NUM_THREADS: '1' };
-  return JSON.parse(execFileSync(python, ['-c', driver, program, ...files], { cwd, env, encoding: 'utf8' }));
+  return JSON.parse(
+    execFileSync(python, ['-c', driver, program.slice(0, loaded), program.slice(loaded), ...files], {
+      cwd,
+      env,
+      encoding: 'utf8',
+    }),
+  );
 }
