@@ -76,7 +76,7 @@ export function modelCard(
     useHeading,
     '',
     ...formatLines(exports),
-    ...(isForPeft ? [peftLine(job.model.head)] : []),
+    ...(isForPeft ? [peftLine(job)] : []),
     `- \`thaw ${inferenceCommand('THIS-FOLDER', job.task)}\``,
     '',
     `Input: ${modalityOf(job.task).describe(job.model.preprocessing)} (also in \`preprocessing.json\`).`,
@@ -195,7 +195,9 @@ function classRow(one: ReportedClass): string {
 }
 
 /** The PyTorch model has no layer for rescaling regression outputs, so the card states the factors. */
-function peftLine(head: ResolvedJob['model']['head']): string {
+function peftLine({ task, model: { head } }: ResolvedJob): string {
+  if (modalityOf(task).hasTimeRanges)
+    return '- PEFT adapter for the pretrained model: `model/adapter/video_classifier.py`.';
   const last = head.at(-1);
   const scaled = last?.kind === 'rescaling' ? ` Multiply its output by ${last.scale} and add ${last.offset}.` : '';
   return `- PEFT adapter for the pretrained model: \`PeftModel.from_pretrained(model, "model/adapter")\`.${scaled}`;

@@ -16,6 +16,7 @@ export function readingCode(settings: ClipSettings, views?: TestViews): string {
   const moments = framingsOf({ clips, crops: 1 }).map((framing) => framing?.moment ?? 0.5);
   const resizes = framingsOf({ clips: 1, crops }).map((framing) => resizeFilters({ ...settings, ...framing }, scaling));
   const inRgb = (values: readonly number[]): string => list(channelOrder === 'rgb' ? values : values.toReversed());
+  const clock = settings.sampling ? 'time' : 'elapsed';
   return `import av
 import numpy as np
 
@@ -42,8 +43,8 @@ ${settings.sampling ? spreadTimes(settings) : centerTimes(settings)}
             # AVI has no presentation timestamps.
             ticks = frame.dts if video.format.name == "avi" else frame.pts
             time = time + 1 / stream.guessed_rate if ticks is None else ticks * stream.time_base - start
-            ${settings.sampling ? '' : 'if time < first:\n                continue\n            '}frames = [frame if old is None or time < wanted else old for old, wanted in zip(frames, times)]
-            if time >= max(times):
+${settings.sampling ? '' : centerClock}            frames = [frame if old is None or ${clock} < wanted else old for old, wanted in zip(frames, times)]
+            if ${clock} >= max(times):
                 break
         return [resized(frame, stream, filters) for frame in frames]
 
@@ -70,10 +71,16 @@ function spreadTimes({ frames, framesPerSecond, segments = 1 }: ClipSettings): s
 }
 
 function centerTimes({ frames, framesPerSecond }: ClipSettings): string {
-  return `        first = moment * max(0, seconds - ${frames} / ${framesPerSecond}) - 1e-6
-        count = int((seconds - first) * ${framesPerSecond} + 0.5)  # A short video is looped.
-        times = [first + (k % count + 0.5) / ${framesPerSecond} for k in range(${frames})]`;
+  return `        first = round(moment * max(0, seconds - ${frames} / ${framesPerSecond}), 6)
+        count = int((seconds - first) * ${framesPerSecond} + 0.5 + 1e-6)  # A short video is looped.
+        times = [(k % count + 0.5) / ${framesPerSecond} - 1e-9 for k in range(${frames})]`;
 }
+
+/** With center sampling, a frame often starts exactly at a sample time, and the rounding of ffmpeg's setpts decides. */
+const centerClock = `            elapsed = int(round(time * 1e6) - first / 1e-6) / 1e6  # Rounds as ffmpeg does.
+            if elapsed < 0:
+                continue
+`;
 
 function list(values: readonly (number | string)[]): string {
   return `[${values.join(', ')}]`;
