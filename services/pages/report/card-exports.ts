@@ -1,5 +1,5 @@
-// The parts of the model card that depend on the exported formats. A later export edits them in place, so that a card of
-// an earlier release, or one with its owner's additions, keeps all its other text.
+// The parts of the model card that depend on the exported formats. A later export edits them in place, so that the card
+// keeps all its other text, including its owner's additions.
 
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { Format } from '@thaw/graph/export-formats.ts';

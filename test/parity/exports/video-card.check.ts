@@ -96,7 +96,8 @@ async function check(
     train: {
       optimizer: { adamw: { learningRate: name.startsWith('V-JEPA') ? 4e-3 : 1e-3 } },
       microBatch: 4,
-      schedule: { preset: 'lp-lora', epochs: 4, headSamples: 8 },
+      schedule:
+        'head' in model ? { stages: [{ name: 'lora', epochs: 4 }] } : { preset: 'lp-lora', epochs: 4, headSamples: 8 },
     },
     output: { metric: 'loss', calibrate },
   };

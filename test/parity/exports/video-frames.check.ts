@@ -26,8 +26,11 @@ const cases: Readonly<Record<string, readonly [ClipSettings, TestViews?]>> = {
 };
 
 for (const [name, [settings, views]] of Object.entries(cases)) {
-  const output = 'import sys\nfor file in sys.argv[1:]:\n    sys.stdout.buffer.write(read(file).transpose(0, 1, 3, 4, 2).astype("uint8").tobytes())';
-  const found = execFileSync(python, ['-c', `${readingCode(settings, views)}\n${output}`, ...files], { maxBuffer: 2 ** 30 });
+  const output =
+    'import sys\nfor file in sys.argv[1:]:\n    sys.stdout.buffer.write(read(file).transpose(0, 1, 3, 4, 2).astype("uint8").tobytes())';
+  const found = execFileSync(python, ['-c', `${readingCode(settings, views)}\n${output}`, ...files], {
+    maxBuffer: 2 ** 30,
+  });
   const differing: string[] = [];
   let [offset, largest] = [0, 0];
   for (const file of files) {
@@ -39,7 +42,9 @@ for (const [name, [settings, views]] of Object.entries(cases)) {
     if (difference > levelsMax) differing.push(`${file} (${difference})`);
     largest = Math.max(largest, difference);
   }
-  console.log(`${name}: ${files.length - differing.length} of ${files.length} videos match; max difference ${largest} of 255`);
+  console.log(
+    `${name}: ${files.length - differing.length} of ${files.length} videos match; max difference ${largest} of 255`,
+  );
   for (const file of differing) console.log(`  differs: ${file}`);
   if (differing.length > 0) process.exitCode = 1;
 }

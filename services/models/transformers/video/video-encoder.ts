@@ -1,5 +1,5 @@
-// Recognizes a transformers video encoder in a trained graph, and converts it back. The graph alone decides, so this also
-// works for a model of an earlier release and for one that continued from another, which have no config.json.
+// Recognizes a transformers video encoder in a trained graph, and converts it back. The graph alone decides, because the
+// folder of a trained video model has no config.json.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
