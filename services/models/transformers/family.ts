@@ -109,7 +109,7 @@ export interface TorchEncoder {
   config(facts: ClipFacts, size: ClipSize): object;
   /** Reverses fold(), and adds the tensors that the class has but the graph does not. Names have no backbone prefix. */
   complete(tensors: Tensors, facts: ClipFacts): void;
-  /** The Python expression that computes the patch grid's vectors from `self.encoder` and `pixel_values`. */
+  /** The Python expression that computes the patch grid's vectors from `self.encoder` and the clips `segments`. */
   readonly tokens: string;
   /** The encoder's module in the pretrained AutoModel; absent if that model is the encoder. */
   readonly submodule?: string;

@@ -45,7 +45,7 @@ const torch: TorchEncoder = {
     tensors.set(name, withoutTimeAxis(tensors.get(name) as Tensor));
     tensors.set('embeddings.class_embedding', negativeZeros([width]));
   },
-  tokens: 'self.encoder(pixel_values.flatten(0, 1), interpolate_pos_encoding=True).pooler_output',
+  tokens: 'self.encoder(segments.flatten(0, 1), interpolate_pos_encoding=True).pooler_output',
   submodule: 'vision_model',
   resizing: ({ frames }) => `config.vision_config.num_frames = ${frames}`,
 };

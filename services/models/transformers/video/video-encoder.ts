@@ -6,7 +6,8 @@ import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
-import { activationOf, countOf, numberOf, sizesOf } from '@thaw/graph/layers/layer-config.ts';
+import { activationOf, countOf, numberOf, sequencesOf, sizesOf } from '@thaw/graph/layers/layer-config.ts';
+import { withSegments } from '@thaw/graph/segments.ts';
 import { transformerFamilies } from '../../families.ts';
 import { clipFeatures, clipGraph } from '../clip-graph.ts';
 import type { ClipFacts, ClipFamily, ClipSize, Tensors, TorchEncoder } from '../family.ts';
@@ -17,7 +18,9 @@ export interface VideoEncoder {
   /** The encoder as it was trained, with only the blocks before its cut. */
   readonly facts: ClipFacts;
   readonly torch: TorchEncoder;
+  /** The size of one segment. The encoder reads each segment on its own. */
   readonly size: ClipSize;
+  readonly segments: number;
   /** The graph's layers up to the patch grid. All others are the head. */
   readonly layers: readonly Layer[];
 }
@@ -28,10 +31,13 @@ export function videoEncoderOf(graph: Graph): VideoEncoder | null {
   const sizes = sizesIn(layers);
   if (!sizes) return null;
   const [frames = 0, height = 0, width = 0] = inputShapeOf(graph);
-  const size = { frames, height, width };
+  // Some attention layers span a whole segment, and none spans more.
+  const segments = Math.min(...layers.filter(({ kind }) => kind === 'Attention').map(sequencesOf));
+  const size = { frames: frames / segments, height, width };
   for (const family of transformerFamilies.filter((one): one is ClipFamily => 'torch' in one)) {
     const facts = { ...family.config.parse({}), ...sizes, family };
-    if (family.torch && isEncoder(layers, facts, size)) return { facts, torch: family.torch, size, layers };
+    const encoder = family.torch && { facts, torch: family.torch, size, segments, layers };
+    if (encoder && hasOwnLayers(encoder)) return encoder;
   }
   return null;
 }
@@ -73,9 +79,10 @@ function sizesIn(layers: readonly Layer[]) {
   };
 }
 
-function isEncoder(layers: readonly Layer[], facts: ClipFacts, size: ClipSize): boolean {
+function hasOwnLayers({ layers, facts, size, segments }: VideoEncoder): boolean {
   try {
-    return structureOf(clipGraph(facts, size).layers) === structureOf(layers);
+    const expected = withSegments(clipGraph(facts, size), { from: 1, to: segments });
+    return structureOf(expected.layers) === structureOf(layers);
   } catch (thrown) {
     // The sizes of another family's model may be impossible in this one.
     if (thrown instanceof ThawError && thrown.code === 'ModelInvalid') return false;
@@ -85,6 +92,13 @@ function isEncoder(layers: readonly Layer[], facts: ClipFacts, size: ClipSize): 
 
 function structureOf(layers: readonly Layer[]): string {
   return JSON.stringify(
-    layers.map((layer) => [ownName(layer.path), layer.kind, layer.outputShape, activationOf(layer)]),
+    layers.map((layer) => [
+      ownName(layer.path),
+      layer.kind,
+      layer.outputShape,
+      activationOf(layer),
+      sequencesOf(layer),
+      layer.config.grid,
+    ]),
   );
 }

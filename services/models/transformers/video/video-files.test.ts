@@ -8,6 +8,7 @@ import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
 import { adapterKernels, withAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { type HeadLayer, replaceHead } from '@thaw/graph/head.ts';
 import { withBlocksUpTo } from '@thaw/graph/head-search/candidates.ts';
+import { withSegments } from '@thaw/graph/segments.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
@@ -89,6 +90,17 @@ for (const [name, prefix] of [
     assert.deepEqual(read.weights, new Map(adapters.flatMap(adapterKernels).map((key) => [key, weights.get(key)])));
   });
 }
+
+test('the exported encoder of a model with several segments takes one segment at a time', async (context) => {
+  const { source, model } = await classifier('X-CLIP');
+  const out = await temporaryFolder(context);
+  const backbone = withSegments(source.graph, { from: 1, to: 2 });
+  const graph = replaceHead(backbone, { cut: 'patch_grid', head: motionHead, inputShape: [12, 24, 24, 3] });
+  await writeFormats(out, { ...model, graph, weights: randomWeights(graph) }, options);
+  const { classifierConfig, classifierModule } = resultFiles(out);
+  assert.equal(JSON.parse(await readFile(classifierConfig, 'utf8')).num_frames, 6);
+  assert.match(await readFile(classifierModule, 'utf8'), /\[batch, 12, 3, 24, 24\].*unflatten\(1, \(-1, 6\)\)/s);
+});
 
 test('a model that continues from a trained one has the same transformers export', async () => {
   const { model } = await classifier('V-JEPA 2');

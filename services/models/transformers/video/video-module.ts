@@ -36,7 +36,7 @@ export function adapterModule(model: VideoClassifier): string {
 }
 
 function moduleOf({ encoder, head }: VideoClassifier, imports: readonly string[], load: string): string {
-  const { facts, torch, size, layers } = encoder;
+  const { facts, torch, size, segments, layers } = encoder;
   return `"""A video classifier that was trained with Thaw: ${facts.family.title} from transformers, with a pooling and a head."""
 
 from pathlib import Path
@@ -52,7 +52,7 @@ ${load}
 
 
 class VideoClassifier(nn.Module):
-    """Maps normalized RGB clips, [batch, ${size.frames}, 3, ${size.height}, ${size.width}], to logits."""
+    """Maps normalized RGB clips, [batch, ${segments * size.frames}, 3, ${size.height}, ${size.width}], to logits."""
 
     def __init__(self, encoder):
         super().__init__()
@@ -61,6 +61,8 @@ class VideoClassifier(nn.Module):
         self.head.load_state_dict(load_file(FOLDER / "head.safetensors"))
 
     def forward(self, pixel_values):
+        # The encoder reads each segment of ${size.frames} frames on its own.
+        segments = pixel_values.unflatten(1, (-1, ${size.frames})).flatten(0, 1)
         tokens = ${torch.tokens}
         return self.head(tokens.reshape(len(pixel_values), ${layers.at(-1)?.outputShape.join(', ')}))
 
