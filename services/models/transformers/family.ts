@@ -113,8 +113,8 @@ export interface TorchEncoder {
   readonly tokens: string;
   /** The encoder's module in the pretrained AutoModel; absent if that model is the encoder. */
   readonly submodule?: string;
-  /** Returns the Python statement that fits the pretrained model's `config` to the clip's size. */
-  resizing(size: ClipSize): string;
+  /** Returns the Python statement that fits the pretrained model to the clip's size: its `config`, or its loaded `encoder`. */
+  resizing(size: ClipSize): { readonly ofConfig?: string; readonly ofEncoder?: string };
 }
 
 export interface ClipSize {

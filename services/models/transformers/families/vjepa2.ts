@@ -39,7 +39,7 @@ const torch: TorchEncoder = {
     for (const [name, shape] of Object.entries(shapes)) tensors.set(`predictor.${name}`, filled(shape, 0));
   },
   tokens: 'self.encoder.get_vision_features(segments)',
-  resizing: ({ height }) => `config.crop_size = ${height}`,
+  resizing: ({ height }) => ({ ofConfig: `config.crop_size = ${height}` }),
 };
 
 export const vjepa2: ClipFamily = {

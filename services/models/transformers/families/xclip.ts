@@ -47,7 +47,8 @@ const torch: TorchEncoder = {
   },
   tokens: 'self.encoder(segments.flatten(0, 1), interpolate_pos_encoding=True).pooler_output',
   submodule: 'vision_model',
-  resizing: ({ frames }) => `config.vision_config.num_frames = ${frames}`,
+  // Another count in the config would not fit the weights of the temporal transformer, which Thaw does not use.
+  resizing: ({ frames }) => ({ ofEncoder: `for layer in encoder.encoder.layers: layer.num_frames = ${frames}` }),
 };
 
 export const xclip: ClipFamily = {

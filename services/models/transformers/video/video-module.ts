@@ -21,15 +21,16 @@ export function mergedModule(model: VideoClassifier): string {
 /** The module for a folder with PEFT adapters. */
 export function adapterModule(model: VideoClassifier): string {
   const { torch, facts, size } = model.encoder;
+  const { ofConfig, ofEncoder } = torch.resizing(size);
+  const line = (statement?: string): string => (statement ? `\n    ${statement}` : '');
   const load = `def load(base=None):
     """Applies the LoRA adapters to the pretrained model. Pass its path if it is not on the Hugging Face Hub."""
     adapters = PeftConfig.from_pretrained(str(FOLDER))
     base = base or adapters.base_model_name_or_path
-    config = AutoConfig.from_pretrained(base, revision=adapters.revision)
-    ${torch.resizing(size)}
+    config = AutoConfig.from_pretrained(base, revision=adapters.revision)${line(ofConfig)}
     model = AutoModel.from_pretrained(base, revision=adapters.revision, config=config, dtype=torch.float32)
     encoder = PeftModel.from_pretrained(model, str(FOLDER)).get_base_model()${torch.submodule ? `.${torch.submodule}` : ''}
-    del encoder.${facts.family.names.block.slice(0, -1)}[${facts.blocks}:]  # The head was trained on this depth.
+    del encoder.${facts.family.names.block.slice(0, -1)}[${facts.blocks}:]  # The head was trained on this depth.${line(ofEncoder)}
     return VideoClassifier(encoder).eval()`;
   const imports = ['from peft import PeftConfig, PeftModel', 'from transformers import AutoConfig, AutoModel'];
   return moduleOf(model, imports, load);
