@@ -12,10 +12,13 @@ import type { ResolvedJob } from './resolved-job.ts';
  */
 export function totalTestViews(job: ResolvedJob, samples: JobPlan['samples']): number {
   if (!job.data.testViews) return 0;
-  return viewCount(job.data.testViews) * (samples.test + (fitsOnValidation(job) ? samples.validation : 0));
+  return (
+    viewCount(job.data.testViews) *
+    (samples.test + (fitsOnValidation(job, samples.validation) ? samples.validation : 0))
+  );
 }
 
 /** Whether a temperature or thresholds are fitted on the validation set. */
-export function fitsOnValidation({ task, output }: ResolvedJob): boolean {
-  return output.calibrate !== 'none' || tunesThresholds(objectiveOf(task), Number.POSITIVE_INFINITY);
+export function fitsOnValidation({ task, output }: ResolvedJob, validationSamples: number): boolean {
+  return output.calibrate !== 'none' || tunesThresholds(objectiveOf(task), validationSamples);
 }

@@ -192,8 +192,9 @@ describe('training stages', () => {
       play.reportAll([5, 8, 9, 8, 7]);
     const fit = play.work('evaluate');
     assertMatches([fit.split, fit.temperatures.length, play.state.reason], ['validation', 49, /temperature/]);
-    play.reportAll();
-    const test = play.work('evaluate');
+    const { split, temperatures, isForThresholds } = play.reportAll().work('evaluate');
+    assert.deepEqual([split, temperatures, isForThresholds], ['validation', [2], true]);
+    const test = play.reportAll().work('evaluate');
     assert.deepEqual([test.split, test.temperatures, test.restoreDigest], ['test', [2, 1], fit.restoreDigest]);
     assert.deepEqual([test.stage, test.isOfBest], [fit.stage, fit.isOfBest]);
     assert.deepEqual(play.state.calibration, { temperature: 2, samples: 30 });

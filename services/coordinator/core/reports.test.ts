@@ -117,7 +117,7 @@ it('decision thresholds are tuned on the validation set with the best weights be
   const { split, isOfBest } = play.work('evaluate');
   assert.deepEqual([split, isOfBest, directiveMessage(play.state)?.best?.epoch], ['validation', true, 0]);
   assert.deepEqual([play.reportAll().work('evaluate').split, isChoosing()], ['test', false]);
-  assert.deepEqual([play.state.thresholds, play.state.stages[0]?.epochsDone], [[], 2]);
+  assert.equal(play.state.stages[0]?.epochsDone, 2);
 });
 
 it('in multi-label classification, a label without samples gets the decision threshold 0.5', () => {

@@ -119,9 +119,10 @@ it("a served regression model is rescaled to the new run's label normalization f
 });
 
 it('a label without a saved decision threshold gets 0.5 when the served model is tested', async (context) => {
-  const { out, second } = await afterFirstRun(context);
+  const tagging: PreparedJob = { ...nightly, job: { ...nightly.job, task: 'imageTagging' } };
+  const { out, second } = await afterFirstRun(context, tagging);
   await writeFile(resultFiles(out).thresholds, JSON.stringify({ version: 1, thresholds: { yes: 0.25 } }));
-  const { plan } = await second({ ...nightly, plan: { ...nightly.plan, calibrate: 'thresholds' } });
+  const { plan } = await second({ ...tagging, plan: { ...nightly.plan, calibrate: 'thresholds' } });
   assert.deepEqual(plan.repeat?.served, { run: runOf(1), thresholds: [0.5, 0.25] });
 });
 

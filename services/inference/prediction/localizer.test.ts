@@ -68,7 +68,7 @@ test('object detection uses the original image size and the --score threshold to
 
 test('if a model does not support --draw, --masks or --score, the error names the tasks that do', async () => {
   for (const [option, tasks] of Object.entries({
-    draw: 'semanticSegmentation, objectDetection, instanceSegmentation, keypointDetection, or actionDetection',
+    draw: 'videoClassification, semanticSegmentation, objectDetection, instanceSegmentation, keypointDetection, or actionDetection',
     masks: 'semanticSegmentation or instanceSegmentation',
     score: 'objectDetection, instanceSegmentation, keypointDetection, or actionDetection',
   })) {

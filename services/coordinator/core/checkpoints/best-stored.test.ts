@@ -226,8 +226,16 @@ describe('a job that has trained its last stage', () => {
   it("calibrates the model with the best epoch's weights", () => {
     const play = uploading({ calibrate: 'temperature' });
     while (play.kind() !== 'evaluate' || play.work('evaluate').temperatures.length === 0) play.reportAll();
-    const [fit, test] = [play.work('evaluate'), play.reportAll().work('evaluate')];
-    assert.deepEqual([fit.split, fit.isOfBest, test.split, test.isOfBest], ['validation', true, 'test', true]);
+    const works = [play.work('evaluate'), play.reportAll().work('evaluate'), play.reportAll().work('evaluate')];
+    assert.deepEqual(
+      works.map(({ split, isOfBest, isForThresholds }) => [split, isOfBest, isForThresholds]),
+      [
+        ['validation', true, undefined],
+        ['validation', true, true],
+        ['test', true, undefined],
+      ],
+    );
+    assert.deepEqual(works[1]?.temperatures, [play.state.calibration?.temperature]);
   });
 
   it('tests the last epoch\'s weights if the weights option is "last"', () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { unscaled } from '@thaw/graph/output-spec.ts';
 import { evaluated } from '../testing/evaluated.ts';
 import { classification } from './classification.ts';
 import { unknownThreshold } from './unknown.ts';
@@ -27,7 +28,7 @@ it("a calibrated model's threshold applies to its scaled probabilities", () => {
 
 it('the report counts the same test samples as unknown as the predictions mark', () => {
   const names = ['a', 'b'];
-  const { details } = evaluated(classification, { outputs: 2 }, samples(8));
+  const { details } = evaluated(classification, { outputs: 2, scale: unscaled }, samples(8));
   const marks = samples(8).map(
     ({ outputs }) =>
       classification.predictions.format('', Float32Array.from(outputs), names, { scoreMin: 0.515 } as never).fields

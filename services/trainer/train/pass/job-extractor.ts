@@ -113,7 +113,7 @@ export function evaluationRefs(
     ...spreadOver(validation.length, [part])
       .flat()
       .map((index) => validation[index] as SampleRef),
-    ...(testViews && fitsOnValidation(job) && !sampleLimit
+    ...(testViews && fitsOnValidation(job, validation.length) && !sampleLimit
       ? inViews(validation, testViews).filter(({ framing }) => framing)
       : []),
     ...inViews(splitRefs(context, 'test'), testViews),
