@@ -9,6 +9,7 @@ import type { Report } from '@thaw/results/report.ts';
 import { reportIn } from '../support/determinism.ts';
 import { exportedPredictions, predictionDistance } from '../support/exported-predictions.ts';
 import { flashInput, writeFlashClips, writeShallowModel } from '../support/fixtures/flash-clips.ts';
+import { ffmpeg } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { onnxPython } from '../support/onnx-python.ts';
 import { ownCache, packsBelow } from '../support/own-cache.ts';
@@ -91,19 +92,27 @@ it('a LoRA stage without a gain caches only copies, and leaves the model of the 
   assert.equal(probe.featureCache?.computed, 40);
 });
 
-it('predict, serve and onnxruntime give the same probabilities', async (context) => {
+it('predict, serve and onnxruntime give the same probabilities, and predict and serve the same timeline', async (context) => {
   const python = await onnxPython();
   if (typeof python === 'string') return context.skip(python);
-  const { probabilities } = JSON.parse(await thawOutput(['predict', 'out', 'flashes.mp4', '--json'], { cwd }));
+  await ffmpeg(['-i', path.join(cwd, 'flashes.mp4'), '-t', '1', path.join(cwd, 'clip.mp4')]);
+  const predicted = await thawOutput(['predict', 'out', 'clip.mp4', 'flashes.mp4', '--json'], { cwd });
+  const [{ probabilities }, recording] = predicted
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
   const server = await startThaw(['serve', 'out', '--listen', '127.0.0.1:0', '--processes', '1', '--json'], { cwd });
   context.after(() => killAll(server));
   const url = await until(server, () => eventsOf(server.stdout())[0]?.url);
-  const response = await fetch(`${url}predict`, {
-    method: 'POST',
-    body: await readFile(path.join(cwd, 'flashes.mp4')),
-  });
-  const query = { out: path.join(cwd, 'out'), names: ['flashes.mp4'], folder: cwd };
+  const served = async (name: string) => {
+    const response = await fetch(`${url}predict`, { method: 'POST', body: await readFile(path.join(cwd, name)) });
+    return response.json() as Promise<typeof recording>;
+  };
+  const segmentsOf = ({ moments }: typeof recording) => moments.map((one: object) => ({ ...one, score: 0 }));
+  assert.ok(recording.moments.length > 0);
+  assert.deepEqual(segmentsOf(await served('flashes.mp4')), segmentsOf(recording));
+  const query = { out: path.join(cwd, 'out'), names: ['clip.mp4'], folder: cwd };
   const [exported] = (await exportedPredictions('onnxruntime', python, [query])).flat();
-  for (const other of [await response.json(), exported] as { probabilities: object }[])
+  for (const other of [await served('clip.mp4'), exported] as { probabilities: object }[])
     assert.ok(predictionDistance(other.probabilities, probabilities) < 1e-3, JSON.stringify([other, probabilities]));
 });

@@ -131,10 +131,19 @@ describe('inference', { skip: typeof server === 'string' && server }, () => {
     assert.deepEqual([count, accuracy], [2, 1]);
   });
 
-  it('warns once about videos that are much longer than the training clips', async () => {
+  it('predicts a timeline for videos that are much longer than the training clips', async () => {
     for (const root of [local, remote]) {
-      const { stderr } = await thaw(`predict out ${root}/clips ${root}/long.mp4 ${root}/long.mp4`);
-      assert.match(stderr, /^warning: \S+long\.mp4 lasts 30 s.* 2 s; .*start and end.*\n$/);
+      const { stdout, stderr } = await thaw(`predict out ${root}/long.mp4 --json`);
+      const { moments } = JSON.parse(stdout);
+      assert.deepEqual([stderr, moments[0].start, moments.at(-1).end], ['', 0, 30]);
+    }
+  });
+
+  it('warns once about videos that are much longer than the training clips, and that it embeds as one clip', async () => {
+    for (const root of [local, remote]) {
+      const { stderr } = await thaw(`embed out ${root}/clips ${root}/long.mp4 ${root}/long.mp4 --out long.npy`);
+      assert.match(stderr, /^warning: \S+long\.mp4 lasts 30 s.* 2 s; .*start and end.*\n/);
+      assert.equal(stderr.match(/warning/g)?.length, 1);
     }
     assert.equal((await thaw(`predict out ${local}/labeled-ranges.csv`)).stderr, '');
   });
