@@ -37,7 +37,6 @@ import {
   enterNextStage,
   evaluateEpoch,
   evaluatePreviousTask,
-  exportUnlessWorse,
   isBaseline,
   measureSource,
   rollBackStage,
@@ -46,6 +45,7 @@ import {
   test,
   validateSource,
 } from './stages/progression.ts';
+import { exportUnlessWorse } from './stages/start-export.ts';
 import { onDiverged, onStopped, onStopValidated } from './stages/within-epoch.ts';
 import { chosenEpoch } from './state/accepted-stages.ts';
 import { unstoredBestEpoch, withStoredBest } from './state/best-epoch.ts';

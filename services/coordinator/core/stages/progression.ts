@@ -8,7 +8,6 @@ import { assignParts } from '@thaw/common/data/evaluation-parts.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import { describedSamples, epochsOf, type StagePlan, stepsInEpoch } from '@thaw/job/job-plan.ts';
-import { metricText } from '@thaw/results/metric-text.ts';
 import type { Ranking, RolledBack } from '@thaw/tasks/evaluation/measurements.ts';
 import { temperatureGrid } from '@thaw/tasks/objectives/classification/temperature.ts';
 import { withSchedule } from '../checkpoints/checkpoints.ts';
@@ -42,6 +41,7 @@ import { epochStops } from './epoch-stops.ts';
 import { endedEarly, isFinishDue, withEmptyTest, withoutUnvalidatedEpoch } from './finish-early.ts';
 import { initialPlateau, isWorse } from './judge.ts';
 import { mayDiverge, restartsOf } from './rate-check.ts';
+import { exportResult } from './start-export.ts';
 
 /** Forms a generation from the ready trainers and enters the first untrained stage. */
 export function startTraining(state: JobState, now: number): Decision {
@@ -452,33 +452,6 @@ function chosen(state: JobState): Pick<Evaluation, 'stage' | 'restoreDigest' | '
   const restoreDigest = state.storesAfterTest ? '' : restoreOf(state, chosenWeights(state).stored);
   const isOfBest = epoch !== state.cursor.epoch && isBestKeptForTest(state);
   return { stage, restoreDigest, ...(isOfBest && { isOfBest }) };
-}
-
-/** Exports the tested model, unless a language model's validation loss has risen. The test set decides nothing. */
-export function exportUnlessWorse(state: JobState, now: number): Decision {
-  const { plan, baseline, stages, test: tested } = state;
-  const initial = baseline?.validation;
-  const trained = stages.flatMap(({ epochs }) => epochs).find(({ epoch }) => epoch === tested?.epoch)?.validation;
-  if (!initial || !trained || trained.loss <= initial.loss || plan.keepsWorseModel || plan.isToFinish)
-    return exportResult(state);
-  const [before, after] = [initial.loss, trained.loss].map((loss) => metricText('loss', loss));
-  const message =
-    `training made the model worse: its validation loss rose from ${before} to ${after}, so it is not exported; ` +
-    'start again with a lower learning rate or more data, or export it anyway by resuming with --finish';
-  return fail(state, now, { code: 'WorseThanBefore', message });
-}
-
-/** Releases the trainers and requests the export of the trained model. */
-function exportResult(state: JobState): Decision {
-  // Unfinished checkpoints are of no use once training is over.
-  const pending = { ...state.pending, schedules: [], checkpoints: [] };
-  const exporting: JobState = { ...state, pending, phase: 'Exporting', reason: 'writing the model and the report' };
-  const { state: directed, effects } = issueDirective(exporting, {
-    kind: 'finish',
-    outcome: 'Trained',
-    reason: 'the job is trained and tested',
-  });
-  return { state: directed, effects: [...effects, { kind: 'export' }] };
 }
 
 export function stagePlan(state: JobState, stage: number): StagePlan {
