@@ -39,8 +39,8 @@ export function lowConfidenceHint(predictions: readonly FilePrediction[], scoreM
 type Headed = Pick<PredictionFormat, 'headings' | 'showsAll'>;
 
 /**
- * Formats one line per file: its name and the `top` labels with their probabilities, and `unknown` if that applies. Fits `columns` as long as the
- * labels stay readable.
+ * Formats one line per file: its name, the `top` labels with their probabilities, and whether it is unknown. Fits
+ * `columns` as long as the labels stay readable.
  */
 export function predictionTable(
   predictions: readonly FilePrediction[],
