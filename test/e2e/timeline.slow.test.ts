@@ -9,7 +9,7 @@ import { writeVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
-import { thawOutput } from '../support/thaw-process.ts';
+import { runThaw, thawOutput } from '../support/thaw-process.ts';
 
 const folder = await temporaryFolder({ after });
 const thaw = (...args: string[]) => thawOutput(args, { cwd: folder });
@@ -69,4 +69,10 @@ it('a long recording gets a timeline without its unknown windows, in every outpu
   );
   assert.match(await read('drawn/moments.csv'), /recording.mp4",0,4,"red",.*\n.*recording.mp4",8,12,"blue",/);
   assert.match(await thaw('predict', ...inputs), /\npurple.mp4 .* unknown\n\nrecording.mp4\n +0:00.* to 0:04.* red /);
+});
+
+it("a table of predictions is read as a dataset without a warning about Thaw's own columns", async () => {
+  const { stdout, stderr } = await runThaw(['evaluate', 'out', 'found.csv'], { cwd: folder });
+  assert.match(stdout, /accuracy/);
+  assert.doesNotMatch(stderr, /"unknown"|"moments"/);
 });

@@ -71,6 +71,7 @@ export function accountForTable(
   // `thaw label` and `thaw predict` write probabilities. Time and group columns have their own warnings where they matter.
   const isMetadata = (name: string): boolean =>
     /^probabilit(y$|ies: )/.test(name) ||
+    (['unknown', 'moments', 'undecoded'].includes(name) && header.includes('probability')) ||
     (name === 'file' && header[sample] === 'path') ||
     (of.hasTimeRanges && isTimeColumn(name)) ||
     groupColumnNames.has(columnKey(name)) ||
