@@ -96,7 +96,8 @@ export function gpuJobTime(prepared: PreparedJob, group: GpuGroup): GpuJobTime {
     weightBytes * jobCosts.startSecondsPerWeightByte,
     transferSeconds(weightBytes, 'coordinator', group),
   );
-  const testSeconds = evaluationSeconds(prepared, stageModels.length - 1, { ...group, samples: plan.samples.test });
+  const samples = plan.samples.test + (plan.calibrate ? plan.samples.validation : 0);
+  const testSeconds = evaluationSeconds(prepared, stageModels.length - 1, { ...group, samples });
   const timeOn = (gpus: number): GpuJobTime => {
     // The trainers get the weights one after another, and each starts to extract features when it has them.
     const weightsSeconds = ((gpus + 1) / 2) * (jobCosts.startSecondsPerTrainer + sendSeconds);

@@ -30,6 +30,8 @@ before(async () => {
   const filter = [fill('red'), fill('0x800080', 4), fill('blue', 8)].join();
   await writeVideo(folder, { name: 'recording.mp4', rate: '8', seconds: 12, filter });
   await writeVideo(folder, { name: 'purple.mp4', rate: '8', seconds: 1, filter: fill('0x800080') });
+  await writeVideo(folder, { name: 'black.mp4', rate: '8', seconds: 1, filter: fill('black') });
+  await writeVideo(folder, { name: 'cut.mp4', rate: '8', seconds: 6, filter: `${fill('red')},${fill('black', 2)}` });
   const spec = {
     task: 'videoClassification',
     model: { input: { frames: 2, sampling: 'uniform' }, head: [{ globalAveragePooling: {} }] },
@@ -75,4 +77,15 @@ it("a table of predictions is read as a dataset without a warning about Thaw's o
   const { stdout, stderr } = await runThaw(['evaluate', 'out', 'found.csv'], { cwd: folder });
   assert.match(stdout, /accuracy/);
   assert.doesNotMatch(stderr, /"unknown"|"moments"/);
+});
+
+it('a black video is unknown, and the black part of a recording stays empty', async () => {
+  const [black, cut] = (await thaw('predict', 'out', 'black.mp4', 'cut.mp4', '--json'))
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  assert.deepEqual(
+    [black.unknown, cut.unknown, cut.moments.map(({ end }: { end: number }) => end)],
+    [true, false, [2]],
+  );
 });

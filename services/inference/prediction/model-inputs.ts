@@ -89,6 +89,7 @@ export interface SampleOutputs {
   readonly cut?: CutText | undefined;
   /** Set if parts of a long video could not be decoded. */
   readonly undecoded?: readonly UndecodedRange[];
+  readonly isBlank?: true | undefined;
   /** Set for a long recording. */
   readonly timeline?: readonly ClassifiedWindow[];
 }
@@ -108,15 +109,16 @@ export async function* computeOutputs(
     let cut: CutText | undefined;
     let undecoded: SampleOutputs['undecoded'];
     let timeline: SampleOutputs['timeline'];
+    let isBlank: SampleOutputs['isBlank'];
     for (const _ of sample.rows) {
       const { value: prediction } = await predictions.next();
       if (prediction?.kind === 'predicted') {
         outputs.push(prediction.outputs);
-        ({ cut, undecoded, timeline } = prediction);
+        ({ cut, undecoded, timeline, isBlank } = prediction);
       } else reason = prediction?.reason ?? 'has no prediction';
     }
-    const ofVideo = { ...(undecoded && { undecoded }), ...(timeline && { timeline }) };
-    yield { sample, outputs: reason === '' ? joined(outputs) : null, reason, cut, ...ofVideo };
+    const notes = { ...(undecoded && { undecoded }), ...(timeline && { timeline }), ...(isBlank && { isBlank }) };
+    yield { sample, outputs: reason === '' ? joined(outputs) : null, reason, cut, ...notes };
   }
 }
 

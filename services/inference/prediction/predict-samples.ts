@@ -13,7 +13,7 @@ import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { UndecodedRange } from '../process/messages.ts';
 import type { Localizer } from './localizer.ts';
 import { computeOutputs, type InputSample, type Predicting, windowContext } from './model-inputs.ts';
-import { timelineOf, withTimeline } from './timeline.ts';
+import { timelineOf, withTimeline, withUnknown } from './timeline.ts';
 import { identityPlacement, wordContext } from './word-context.ts';
 
 export interface Answering {
@@ -73,7 +73,8 @@ export async function* predictSamples(
         (await wordContext(result, sample, access)) ??
         thresholdContext(result));
     const formatted = rule.format(name, outputs, result.labels, seen);
-    const prediction = timeline ? withTimeline(formatted, timeline) : formatted;
+    const ofClip = found.isBlank ? withUnknown(formatted, true) : formatted;
+    const prediction = timeline ? withTimeline(formatted, timeline) : ofClip;
     const fields = { ...prediction.fields, ...(cut && { cut }), ...(undecoded && { undecoded }) };
     yield { sample, prediction: { ...prediction, fields }, outputs, ...(seen && { seen }), cut, undecoded };
   }

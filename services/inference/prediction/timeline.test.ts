@@ -23,3 +23,9 @@ it('a recording is unknown only if all of its windows are', () => {
     withTimeline({ fields: { unknown: true }, shown: [] }, timelineOf(windows(...squats), model)).fields.unknown;
   assert.deepEqual([unknown(1, 0), unknown(0.5, 0.6)], [false, true]);
 });
+
+it('a blank window stays empty, however confident its prediction is', () =>
+  assert.deepEqual(
+    timelineOf([{ start: 0, end: 2, outputs: Float32Array.of(1, 0), isBlank: true }], model).moments,
+    [],
+  ));

@@ -19,7 +19,9 @@ export function timelineOf(
   windows: readonly ClassifiedWindow[],
   { labels, confidenceThreshold = 0 }: Pick<TrainedModel, 'labels' | 'confidenceThreshold'>,
 ): Timeline {
-  const known = windows.filter(({ outputs }) => !isUnknown(outputs[argmax(outputs)] as number, confidenceThreshold));
+  const known = windows.filter(
+    ({ outputs, isBlank }) => !isBlank && !isUnknown(outputs[argmax(outputs)] as number, confidenceThreshold),
+  );
   const runs: { readonly label: number; readonly start: number; end: number; sum: number; count: number }[] = [];
   for (const { start, end, outputs } of known) {
     const [label, last] = [argmax(outputs), runs.at(-1)];
@@ -41,12 +43,15 @@ export function timelineOf(
 
 /** A recording is unknown only if all of its windows are. The mean of several classes would be below any threshold. */
 export function withTimeline(prediction: FormattedPrediction, { moments }: Timeline): FormattedPrediction {
-  const { fields, shown } = prediction;
-  const unknown = moments.length === 0;
-  return {
-    fields: { ...fields, ...('unknown' in fields && { unknown }), moments },
-    shown,
-    moments,
-    ...(unknown && { isUnknown: true }),
-  };
+  const { fields, ...others } = withUnknown(prediction, moments.length === 0);
+  return { ...others, fields: { ...fields, moments }, moments };
+}
+
+/** Overrides the decision of the threshold. The prediction of a model without one has no such field, and is unchanged. */
+export function withUnknown(
+  { isUnknown: _, ...prediction }: FormattedPrediction,
+  unknown: boolean,
+): FormattedPrediction {
+  if (!('unknown' in prediction.fields)) return prediction;
+  return { ...prediction, fields: { ...prediction.fields, unknown }, ...(unknown && { isUnknown: true }) };
 }

@@ -7,6 +7,7 @@ import type { Content, RowReader, Sample, Windowing } from '@thaw/tasks/modaliti
 import { predictWindows } from '@thaw/trainer/engine/sliding-windows.ts';
 import type { UndecodedRange } from './messages.ts';
 import type { SizedModel } from './sized-models.ts';
+import { windowBatches } from './window-batches.ts';
 
 export interface LongSample {
   readonly content: Content;
@@ -46,21 +47,14 @@ async function featuresOf(
   }
   const count = Math.max(1, Math.round(fileSeconds / seconds));
   const [features, undecoded]: [Float32Array[], UndecodedRange[]] = [[], []];
-  const blockAt = (first: number) => {
-    const numbers = Array.from({ length: Math.max(0, Math.min(blockSize, count - first)) }, (_, i) => first + i);
-    const rangeOf = (number: number) => ({ start: number * seconds, end: (number + 1) * seconds });
-    return Promise.all(
-      numbers.map((number) => readWindow(reader, { bytes: content, timeRange: rangeOf(number), fileSeconds })),
-    );
-  };
+  const decode = (number: number) =>
+    readWindow(reader, {
+      bytes: content,
+      timeRange: { start: number * seconds, end: (number + 1) * seconds },
+      fileSeconds,
+    });
   let hasFrames = false;
-  let next = blockAt(0);
-  for (let first = 0; first < count; first += blockSize) {
-    const windows = await next;
-    // The next windows are decoded while these are computed.
-    next = blockAt(first + blockSize);
-    next.catch(() => undefined);
-    await new Promise((resolve) => setImmediate(resolve));
+  for await (const [first, windows] of windowBatches(count, blockSize, decode)) {
     const input = new Uint8Array(blockSize * reader.rowBytes);
     for (const [row, { bytes }] of windows.entries()) if (bytes) input.set(bytes, row * reader.rowBytes);
     const computed = program().features(input);

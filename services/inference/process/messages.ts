@@ -103,6 +103,7 @@ export interface ClassifiedWindow {
   readonly start: number;
   readonly end: number;
   readonly outputs: Float32Array;
+  readonly isBlank?: true | undefined;
 }
 
 /** The prediction for one sample, or why it could not be read. */
@@ -112,6 +113,8 @@ export type Prediction =
       readonly kind: 'predicted';
       readonly outputs: Float32Array;
       readonly cut?: CutText;
+      /** Set for an image or clip that is one shade of gray throughout, such as a black video. */
+      readonly isBlank?: true | undefined;
       /** Set if parts of a long video could not be decoded. */
       readonly undecoded?: readonly UndecodedRange[];
       /** The readable windows of a long recording, in order. `outputs` is their mean. */

@@ -7,6 +7,7 @@ import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { FullLengthRow, Windowing } from '@thaw/tasks/modalities/modality.ts';
 import { framingsOf, meanOutputs } from '@thaw/tasks/modalities/test-views.ts';
 import { atTemperature } from '@thaw/tasks/objectives/classification/temperature.ts';
+import { isBlank } from '@thaw/tasks/objectives/classification/unknown.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineClass, StageProgram } from '@thaw/trainer/engine/engine.ts';
@@ -225,7 +226,11 @@ function predict(
   }
   return found.map((row) => {
     if (typeof row === 'string') return { kind: 'unreadable', reason: row };
-    return { kind: 'predicted', outputs: outputs.get(row) as Float32Array, ...(row.cut && { cut: row.cut }) };
+    const notes = {
+      ...(row.cut && { cut: row.cut }),
+      ...(models.readsPixels && isBlank(row.bytes) && { isBlank: true as const }),
+    };
+    return { kind: 'predicted', outputs: outputs.get(row) as Float32Array, ...notes };
   });
 }
 
@@ -235,7 +240,8 @@ function meanPrediction(viewPredictions: readonly Prediction[], temperature: num
   if (unreadable) return unreadable;
   const predicted = viewPredictions.filter((one) => one.kind === 'predicted');
   const outputs = calibrated(meanOutputs(predicted.map((one) => one.outputs)), temperature);
-  return { ...predicted[0], kind: 'predicted', outputs };
+  // One view with any detail is enough for a prediction.
+  return { ...(predicted.find((one) => !one.isBlank) ?? predicted[0]), kind: 'predicted', outputs };
 }
 
 /** Computes the model's outputs for a block, padding it if necessary. The first call takes seconds longer. */

@@ -6,6 +6,7 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { meanOutputs } from '@thaw/tasks/modalities/test-views.ts';
 import { addRange } from './long-samples.ts';
 import type { ClassifiedWindow, InferenceModel, Prediction, UndecodedRange } from './messages.ts';
+import { windowBatches } from './window-batches.ts';
 
 /** A video counts as long beyond this multiple of the training clips' duration. */
 export const durationRatioMax = 3;
@@ -42,17 +43,11 @@ export async function predictRecording<Decoded>(
   { batchSize, decode, predict, onProgress }: WindowModel<Decoded>,
 ): Promise<Prediction> {
   const [windows, undecoded]: [ClassifiedWindow[], UndecodedRange[]] = [[], []];
-  const batchAt = (first: number) => Promise.all(ranges.slice(first, first + batchSize).map(decode));
-  let next = batchAt(0);
-  for (let first = 0; first < ranges.length; first += batchSize) {
-    const batch = await next;
-    next = batchAt(first + batchSize);
-    next.catch(() => undefined);
-    // Computing blocks this thread, so the next reads must start first.
-    await new Promise((resolve) => setImmediate(resolve));
+  const decodeAt = (window: number) => decode(ranges[window] as TimeRange);
+  for await (const [first, batch] of windowBatches(ranges.length, batchSize, decodeAt)) {
     for (const [i, found] of predict(batch).entries()) {
       const range = ranges[first + i] as Required<TimeRange>;
-      if (found.kind === 'predicted') windows.push({ ...range, outputs: found.outputs });
+      if (found.kind === 'predicted') windows.push({ ...range, outputs: found.outputs, isBlank: found.isBlank });
       else addRange(undecoded, { ...range, reason: found.reason, concealed: false });
     }
     onProgress(first + batch.length, ranges.length);

@@ -26,6 +26,8 @@ export interface SizedModels {
   readonly usual: SizedModel;
   /** Whether samples may have other sizes. */
   readonly hasVariableSize: boolean;
+  /** Whether rows are RGB bytes instead of tokens. */
+  readonly readsPixels?: boolean;
   /** The row sizes of the low-latency mode, in ascending order. */
   readonly coarseSizes: readonly number[];
   /** Reads a sample as a row. Throws BadSample. */
@@ -55,7 +57,15 @@ export async function openSizedModels(loaded: EngineModel, model: Described): Pr
     const read = async (sample: Sample): Promise<FullLengthRow> => ({
       bytes: await defaultModel.reader.read(sample, null),
     });
-    return { usual: defaultModel, hasVariableSize: false, coarseSizes: [rowBytes], read, sized: () => defaultModel };
+    const readsPixels = !modality.canBeInline;
+    return {
+      usual: defaultModel,
+      hasVariableSize: false,
+      readsPixels,
+      coarseSizes: [rowBytes],
+      read,
+      sized: () => defaultModel,
+    };
   }
   return {
     usual: defaultModel,

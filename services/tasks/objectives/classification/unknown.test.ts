@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { unscaled } from '@thaw/graph/output-spec.ts';
 import { evaluated } from '../testing/evaluated.ts';
 import { classification } from './classification.ts';
-import { unknownThreshold } from './unknown.ts';
+import { isBlank, unknownThreshold } from './unknown.ts';
 
 /** The top probabilities are 0.5005, 0.5055, 0.5105 and so on. */
 const samples = (length: number) =>
@@ -37,4 +37,17 @@ it('the report counts the same test samples as unknown as the predictions mark',
   assert.deepEqual(marks, [true, true, true, false, false, false, false, false]);
   assert.deepEqual(details(names, { confidenceThreshold: 0.515 }).unknown, { threshold: 0.515, count: 3 });
   assert.equal(details(names).unknown, undefined);
+});
+
+it('black and white pixels are blank, but a color or a dim detail is not', () => {
+  const pixels = [
+    [0, 0, 0, 2, 1, 3],
+    [255, 255, 255],
+    [255, 0, 0],
+    [0, 0, 0, 9, 9, 9],
+  ];
+  assert.deepEqual(
+    pixels.map((one) => isBlank(Uint8Array.from(one))),
+    [true, true, false, false],
+  );
 });

@@ -1,5 +1,6 @@
 // Marks a classifier's prediction as unknown if its probability is lower than that of nearly all validation samples
 // (Hendrycks and Gimpel 2017, "A baseline for detecting misclassified and out-of-distribution examples").
+// A blank sample is always unknown, because it is far from all training samples and so often gets a high probability.
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
@@ -20,6 +21,19 @@ export function topProbabilityBin(probability: number): number {
 
 export function isUnknown(probability: number, threshold: number): boolean {
   return topProbabilityBin(probability) < Math.round(threshold * topProbabilityBins);
+}
+
+/** The compression noise of a black video, in levels of 255. */
+const blankRangeMax = 4;
+
+/** Whether RGB bytes are one shade of gray throughout. */
+export function isBlank(pixels: Uint8Array): boolean {
+  let [darkest, lightest] = [255, 0];
+  for (const level of pixels) {
+    [darkest, lightest] = [Math.min(darkest, level), Math.max(lightest, level)];
+    if (lightest - darkest > blankRangeMax) return false;
+  }
+  return true;
 }
 
 /**
