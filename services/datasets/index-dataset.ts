@@ -67,6 +67,8 @@ export interface IndexedDataset {
   readonly remote?: RemoteFiles;
   /** The record for the trained model. Absent in a resumed run, which has stored it. */
   readonly trainedSamples?: TrainedSamples;
+  /** The texts from which the manifest's token sequences were made. A resumed run lacks them if its dataset has changed. */
+  readonly texts?: Pick<IndexedDataset, 'manifest' | 'root' | 'remote'> | undefined;
   /** Set when the samples are parts of one text, each continuing the one before it. */
   readonly areParts?: true;
   /** Set if each sample is a text pair. */
@@ -180,7 +182,9 @@ export async function indexFound(
   ];
   const pathOf = bucket && ((file: string) => bucket.objectPath(file));
   const folds = spec.hasHeadSearch && groupFolds(listed, sets, spec);
-  const manifest = makeManifest({ listed, sets, folds, classes, labelOf: labelsRead.numberOf, files, root, pathOf });
+  const groupOf = hasClasses ? (sample: ListedSample) => assigned.groups?.of(sample) ?? sample.group : undefined;
+  const labelOf = labelsRead.numberOf;
+  const manifest = makeManifest({ listed, sets, folds, groupOf, classes, labelOf, files, root, pathOf });
   const listingWarnings = [...warnings, ...labelsRead.warnings, ...classWarnings];
   return {
     manifest,

@@ -25,6 +25,8 @@ export interface ManifestParts {
   readonly sets: Assignment;
   /** Each sample's fold in a head search, if its group determines that. */
   readonly folds?: Uint8Array | undefined;
+  /** Returns the name of a sample's group. Absent if the manifest needs no groups. */
+  readonly groupOf?: ((sample: ListedSample) => string | undefined) | undefined;
   readonly classes: readonly string[];
   /** Returns a label's class index or regression target. */
   readonly labelOf: (label: string) => number;
@@ -84,11 +86,12 @@ function stampsDigest(digest: string, sets: Readonly<Record<SplitName, SampleCol
 }
 
 function columnsAt(indices: Uint32Array, parts: ManifestParts): SampleColumns {
-  const { listed, labelOf, files, folds, root, pathOf = (file) => pathBelow(root, file) } = parts;
+  const { listed, labelOf, files, folds, groupOf, root, pathOf = (file) => pathBelow(root, file) } = parts;
   const at = (index: number): ListedSample => listed.at(index) as ListedSample;
   const { timeRanges, offsets } = listed;
   const ids = textColumn(indices, (index) => at(index).id);
   const paths = textColumn(indices, (index) => pathOf(at(index).file));
+  const groups = groupOf && textColumn(indices, (index) => groupOf(at(index)) ?? '');
   return {
     ids,
     paths: paths.equals(ids) ? ids : paths,
@@ -100,6 +103,7 @@ function columnsAt(indices: Uint32Array, parts: ManifestParts): SampleColumns {
       ? { stamps: files.stamps.pick(indices, contentDigits) }
       : { contents: files.digests.pick(indices, contentDigits) }),
     ...(folds && { folds: indices.map((index) => folds[index] as number).join('') }),
+    ...(groups && groups.bytes.length > 0 && { groups }),
     ...(timeRanges && { timeRanges: pairsAt(timeRanges, indices) }),
     ...(offsets.length > 0 && { offsets: Float64Array.from(indices, (index) => offsets[index] as number) }),
     ...(listed.hasAnnotations && { regions: annotationColumn(indices, parts) }),

@@ -45,6 +45,7 @@ export async function planRun(parsed: ParsedJob, parts: RunParts, locations: Loc
     weights: new Map([...model.weights, ...(previousTask?.weights ?? [])]),
     manifest,
     dataRoot: root,
+    ...(parts.data.texts && { texts: parts.data.texts }),
     ...(trainedSamples && { trainedSamples }),
     dataWarnings,
     missing,

@@ -5,6 +5,7 @@ import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import type { TrainedSamples } from '@thaw/common/data/trained-samples.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { IndexedDataset } from '@thaw/datasets/index-dataset.ts';
 import type { UnavailableSample } from '@thaw/datasets/remote/changed-object.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
@@ -56,6 +57,7 @@ export interface PreparedJob {
   readonly replaced?: ReadonlySet<string>;
   readonly manifest: DataManifest;
   readonly dataRoot: string;
+  readonly texts?: IndexedDataset['texts'];
   /** The record for the trained model. Absent in a resumed run, which has stored it. */
   readonly trainedSamples?: TrainedSamples;
   /** The blob of `job.data.earlierPrints`. A resumed run may lack it, and has stored it. */

@@ -133,6 +133,33 @@ export interface Report {
   readonly advice?: Advice;
   /** Near-duplicate samples across splits; absent for texts, whose near-duplicates are not in several splits. */
   readonly nearDuplicates?: SplitCheck;
+  /** The search for wrong labels in all splits. Classifiers only. */
+  readonly labelReview?: LabelReview;
+}
+
+export interface LabelReview {
+  /** Why no sample was scored. Only `scored`, `suspicious` and `listed` are then present too. */
+  readonly skipped?: string;
+  /** The number of scored samples in each split. */
+  readonly scored: Readonly<Record<string, number>>;
+  /** The number of samples for which the probe prefers another class than the label. */
+  readonly suspicious: number;
+  /** The most suspicious of those samples, in order. */
+  readonly listed: readonly SuspiciousLabel[];
+  /** The file name of the table with all samples, in the output folder. */
+  readonly table?: string;
+  /** Set if the table has only the samples' IDs, so that a job cannot train on it. */
+  readonly hasOnlyIds?: true;
+}
+
+export interface SuspiciousLabel {
+  readonly split: SplitName;
+  readonly id: string;
+  readonly label: string;
+  /** The class that the probe prefers. */
+  readonly suggestion: string;
+  /** The probe's score for the label, minus that for the best other class. A clearly wrong label has about -1. */
+  readonly margin: number;
 }
 
 /** A prompt and the model's continuation before and after training. */

@@ -58,6 +58,8 @@ export interface ResultFiles {
   readonly questions: string;
   /** All samples that were skipped, if there are any. */
   readonly badSamples: string;
+  /** A classifier's samples, with the most suspicious labels first. The user may correct it. */
+  readonly labelReview: string;
   /** What inference needs from the report, in the model folder. */
   readonly inference: string;
   /** The export that `--overwrite` replaces, until the new run has succeeded. */
@@ -146,6 +148,7 @@ function filesIn(out: string, modelFolder: string): ResultFiles {
     thresholds: path.join(out, 'thresholds.json'),
     questions: path.join(out, 'questions.json'),
     badSamples: path.join(out, 'skipped-samples.csv'),
+    labelReview: path.join(out, 'label-review.csv'),
     inference: path.join(modelFolder, 'inference.json'),
     previousModel: path.join(out, 'previous-model'),
     card: path.join(out, 'README.md'),

@@ -11,6 +11,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
+import { correctedTables } from '@thaw/coordinator/output/label-review/table-files.ts';
 import {
   claimOutput,
   type JobMarker,
@@ -201,6 +202,9 @@ async function copy(world: World, workspace: Workspace, { name, out, options }: 
   // An interrupted download of the same job is resumed.
   if (localMarker?.uid !== uid)
     await claimOutput(out, { uid, name: mark.name, jobDigest, overwrite: options.overwrite });
+  const corrected = await correctedTables(out);
+  for (const table of corrected)
+    writeText(world.stderr, `warning: keeping your corrections in ${shownPath(world, table)}; move it to download the job's table\n`);
   const line = progressLine(world.stderr, systemClock, bytesText);
   const { cacheDirectory } = world;
   const unfinished = path.join(out, '.thaw', 'unfinished');
@@ -208,7 +212,10 @@ async function copy(world: World, workspace: Workspace, { name, out, options }: 
     await workspace.download(folder, options.blobs, {
       root: out,
       unfinished,
-      digests: (files) => digestsOfExisting(files, { root: out, source: out, cacheDirectory }),
+      async digests(files) {
+        const found = await digestsOfExisting(files, { root: out, source: out, cacheDirectory });
+        return files.map((file, i) => (corrected.includes(path.join(out, file.path)) ? file.sha256 : (found[i] ?? null)));
+      },
       progress: (done, total) => line.show(name, done, total),
     });
     await rm(unfinished, { recursive: true, force: true });

@@ -26,7 +26,8 @@ export type Purpose =
   | 'generate'
   | 'example'
   | 'fingerprint'
-  | 'sweep';
+  | 'sweep'
+  | 'hashing';
 
 const multiplierA = 0xd2511f53;
 const multiplierB = 0xcd9e8d57;

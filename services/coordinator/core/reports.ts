@@ -418,6 +418,7 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
   const { stage, epoch } = chosenEpoch(state);
   const leak = testLeak(state, evaluatedIn(results));
   const [fingerprints] = results.flatMap((result) => result.fingerprints ?? []);
+  const [labelScores] = results.flatMap((result) => result.labelScores ?? []);
   const tested: JobState = {
     ...state,
     test: {
@@ -429,7 +430,7 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
       ...crossEntropy,
       ...(state.plan.prompts && { completions: completionsIn(state.plan, results) }),
     },
-    pending: { ...state.pending, testSums: sums, ...(fingerprints && { fingerprints }) },
+    pending: { ...state.pending, testSums: sums, ...(fingerprints && { fingerprints }), ...(labelScores && { labelScores }) },
   };
   const logged = record(tested, now, { kind: 'tested', test: metrics, epoch, ...leak });
   return state.storesAfterTest ? storeState(logged, 'end of a stage') : exportUnlessWorse(logged, now);

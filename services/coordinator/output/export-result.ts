@@ -56,6 +56,7 @@ import type { ResultExporter } from '../runtime/ports.ts';
 import { buildReport, testedFold } from './build-report.ts';
 import { duplicateReport } from './duplicate-report.ts';
 import { finalWeights, weightsDigest } from './final-weights.ts';
+import { writeLabelReview } from './label-review/write-review.ts';
 import { uploadModel } from './model-upload.ts';
 
 export interface ExportOptions {
@@ -178,7 +179,9 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   );
   if (hashSplitOf(job.data.split).fold)
     await writeJsonAtomic(files.testedFold, testedFold(state, manifest.classes), "writing the fold's test results");
-  const timed = withActivities(report, state, (clock.wall() - startedAt) / 1000);
+  const labelReview = await writeLabelReview(state.pending.labelScores, options);
+  const reviewed = { ...report, ...(labelReview && { labelReview }) };
+  const timed = withActivities(reviewed, state, (clock.wall() - startedAt) / 1000);
   const page = await makeReportPage({
     report: timed,
     ...prepared,

@@ -14,6 +14,7 @@ import { resultFiles } from '@thaw/results/result-files.ts';
 import { readRecord } from '@thaw/results/run-files.ts';
 import { ownSweepFiles, sweepFiles } from '@thaw/results/sweep-files.ts';
 import { withLockFile } from '../adapters/lock-file.ts';
+import { correctedTables } from './label-review/table-files.ts';
 
 const markVersion = 1;
 
@@ -93,6 +94,7 @@ async function claimLocked(out: string, claim: ClaimOptions): Promise<void> {
   const existingMarker = await readJobMarker(files.jobMark);
   if (existingMarker) await refuseConflict(out, existingMarker, claim);
   await refuseForeignPreviousModel(out);
+  if (existingMarker) await refuseCorrectedTrials(out);
   try {
     if (existingMarker) await removeEarlier(out);
     if (existingMarker && existingMarker.jobDigest !== claim.jobDigest)
@@ -144,6 +146,14 @@ async function refuseForeignPreviousModel(out: string): Promise<void> {
     out,
     `found ${previousModel}, which Thaw has not written; move it, because an overwritten model is kept there`,
   );
+}
+
+async function refuseCorrectedTrials(out: string): Promise<void> {
+  const { trials } = sweepFiles(out);
+  for (const trial of await readdir(trials).catch(() => [])) {
+    const [table] = await correctedTables(path.join(trials, trial));
+    if (table) throw conflict(out, `found your corrections in ${table}; move the file, because the trials are deleted`);
+  }
 }
 
 export async function removeExport(out: string): Promise<void> {

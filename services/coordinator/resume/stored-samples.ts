@@ -70,6 +70,7 @@ export async function openSamples(options: ResumeOptions, run: Run, edit: Edited
       manifest: current.manifest,
       root: current.dataRoot,
       ...(current.remote && { remote: current.remote }),
+      ...(current.texts && { texts: current.texts }),
     };
     return { dataset: storedDataset(saved, datasetOf(current), samples, current.dataWarnings), current };
   }
@@ -155,7 +156,7 @@ function* labelsIn({ sets, classes }: DataManifest): Generator<[id: string, labe
   }
 }
 
-type Samples = Pick<IndexedDataset, 'manifest' | 'root' | 'remote'> & Pick<PreparedJob, 'unavailable'>;
+type Samples = Pick<IndexedDataset, 'manifest' | 'root' | 'remote' | 'texts'> & Pick<PreparedJob, 'unavailable'>;
 
 function storedDataset(
   { resolved: { task, data, model } }: SavedJob,

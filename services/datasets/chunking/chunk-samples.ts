@@ -27,6 +27,7 @@ import { isRefusal, withFaultsAsBadSamples } from '../remote/object-faults.ts';
 import { type CachedChunks, cacheChunks, cutFolder, findCachedChunks } from './chunk-cache.ts';
 import { chunkVideos } from './chunk-videos.ts';
 import { type ChunkingCallback, chunkingProgress } from './chunking-progress.ts';
+import { withGroupsOf } from './text-rows.ts';
 import { openSequenceWriter } from './sequence-writer.ts';
 
 export interface ChunkingOptions {
@@ -81,8 +82,11 @@ export async function chunkSamples(
   const warnings = [...data.warnings, ...cut.warnings, ...((await chunker.vocabularyWarnings?.()) ?? [])];
   const { promptOf, questionOf } = chunker;
   const prompts = promptOf && (await sampleTestSet(manifest, { read, most: promptsMax }, promptOf));
+  const isClassified = labelRules(labels).stored === 'class';
+  const texts = { manifest, root: data.root, ...(data.remote && { remote: data.remote }) };
+  const sequences = isClassified ? { manifest: withGroupsOf(manifest, cut.manifest), texts } : { manifest: cut.manifest };
   return {
-    data: { ...here, root: folder, manifest: cut.manifest, warnings },
+    data: { ...here, ...sequences, root: folder, warnings },
     samples: { ...samples, settings: chunker.settings },
     ...(prompts && { prompts: prompts.filter((prompt) => prompt.length > 0) }),
     ...(questionOf && { questions: await sampleTestSet(manifest, { read, most: questionsMax }, questionOf) }),

@@ -143,8 +143,8 @@ function rowsAt(matrix: Matrix, indices: readonly number[]): Matrix {
   return indices.map((index) => matrix[index] as Float64Array);
 }
 
-/** Scales each feature to zero mean and equal variance, without using labels. A constant feature becomes zero. */
-function standardized(rows: readonly Float32Array[]): RowSource {
+/** Measures how to scale each feature to zero mean and equal variance, without using labels. A constant feature becomes zero. */
+export function featureScales(rows: readonly Float32Array[]): Readonly<Record<'means' | 'factors', Float64Array>> {
   const columns = rows[0]?.length ?? 0;
   const sums = new Float64Array(columns);
   for (const row of rows) for (let i = 0; i < columns; i++) sums[i] = (sums[i] as number) + (row[i] as number);
@@ -158,9 +158,14 @@ function standardized(rows: readonly Float32Array[]): RowSource {
   }
   const varying = squares.filter((sum) => sum !== 0).length;
   const factors = squares.map((sum) => (sum === 0 ? 0 : 1 / Math.sqrt((sum / rows.length) * varying)));
+  return { means, factors };
+}
+
+function standardized(rows: readonly Float32Array[]): RowSource {
+  const { means, factors } = featureScales(rows);
   return {
     rows: rows.length,
-    columns,
+    columns: means.length,
     read(index, start, target) {
       const row = rows[index] as Float32Array;
       for (let at = 0, i = start; at < target.length; at++, i++)

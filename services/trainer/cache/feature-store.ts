@@ -216,6 +216,22 @@ export class FeatureStore {
     await this.#parts.shared?.reserve([{ level, samples, isAdditional: false }], this.#retained);
   }
 
+  /** Like reserveShared(), but only in the room that the other levels leave. Returns whether all rows fit. */
+  async reserveSpare({ level, refs }: Demand): Promise<boolean> {
+    const samples = refs.map((ref) => this.keyOf(ref)).filter(Boolean);
+    const { shared } = this.#parts;
+    return (await shared?.reserve([{ level, samples }], this.#retained, shared.admittedBytesBesides(level))) ?? false;
+  }
+
+  /** Finds the rows of a level and trusts all their writers. */
+  async discoverTrusted(level: Level): Promise<void> {
+    for (const tier of this.tiers) {
+      await tier.scan(level);
+      const index = tier.indexOf(level);
+      for (const check of index.unverified) index.settle(check, true);
+    }
+  }
+
   get sharedRoom(): SharedRoom {
     const fits = (level: Level) => this.#parts.shared?.fits(level);
     if (!this.#demanded.current.every(fits)) return 'none';

@@ -82,11 +82,11 @@ export class SamplePrints {
     return this.ofSplit(set).prints.subarray(row * this.level.rowBytes, (row + 1) * this.level.rowBytes);
   }
 
-  /** Takes the fingerprints that the cache has. */
+  /** Takes the fingerprints that the cache has. They need no model, so those of any writer are trusted. */
   async read(rows: readonly PrintRow[], { wait }: PrintWork): Promise<void> {
     const [store, unknown] = [this.#options.cache?.store, this.#unknown(rows)];
     if (!store || unknown.length === 0) return;
-    await wait(this.#discover(store), 'cache');
+    await wait(store.discoverTrusted(this.level), 'cache');
     const refs = store.inReadingOrder(this.level, unknown);
     while (refs.length > 0) {
       const batch = refs.splice(0, readRowsMax);
@@ -111,7 +111,7 @@ export class SamplePrints {
   async beginSharing(rows: readonly PrintRow[], { wait }: PrintWork): Promise<void> {
     const store = this.#options.cache?.store;
     if (!store) return;
-    await wait(this.#discover(store), 'cache');
+    await wait(store.discoverTrusted(this.level), 'cache');
     await wait(store.reserveShared({ level: this.level, refs: rows.map((row) => this.#refOf(row)) }), 'cache');
   }
 
@@ -125,15 +125,6 @@ export class SamplePrints {
     await this.read(unshared, work);
     await this.compute(unshared, work);
     for (const row of unshared) if (this.#isKnown(row)) this.#write(row);
-  }
-
-  /** Fingerprints need no model, so those of any writer are trusted. */
-  async #discover(store: FeatureStore): Promise<void> {
-    for (const tier of store.tiers) {
-      await tier.scan(this.level);
-      const index = tier.indexOf(this.level);
-      for (const check of index.unverified) index.settle(check, true);
-    }
   }
 
   #observe(refs: readonly SampleRef[], { input, present }: InputBlock): void {

@@ -26,6 +26,8 @@ import type { NearDuplicates } from '../duplicates/near-duplicates.ts';
 import { scoredVideos } from '../duplicates/sample-matcher.ts';
 import type { PrintWork } from '../duplicates/sample-prints.ts';
 import type { Engine, EngineModel } from '../engine/engine.ts';
+import { poolingExtractor } from '../label-review/pooling-extractor.ts';
+import { reviewLabels } from '../label-review/review-labels.ts';
 import { completePrompts } from '../text-generation/complete-prompts.ts';
 import { headScorer, searchRefs } from './pass/head-scorer.ts';
 import { type ExtractorWork, jobExtractor, passRefs } from './pass/job-extractor.ts';
@@ -89,7 +91,10 @@ export function jobWorkload(parts: JobParts): Workload {
           chunks,
           refs,
           features: work.runtime.features,
-          ...(duplicates && { extend: (extractor, ordered) => duplicates.inPass(extractor, ordered, printing) }),
+          async extend(extractor, ordered) {
+            const extended = (await duplicates?.inPass(extractor, ordered, printing)) ?? extractor;
+            return poolingExtractor(extended, ordered, { ...parts, ...printing, pooled: work.runtime.pooled });
+          },
         });
       }
       const pause = () => yieldAndCheck(link, assignment.revision);
@@ -127,7 +132,7 @@ interface LatestEvaluation {
 }
 
 async function evaluate(
-  { link, context, stages, model, baselines, duplicates, latest }: JobParts & { readonly latest: LatestEvaluation },
+  { link, context, stages, model, store, baselines, duplicates, latest }: JobParts & { readonly latest: LatestEvaluation },
   work: Evaluate__Output,
   { generation, rank, revision }: Membership,
   nextEpoch: Upcoming | undefined,
@@ -181,8 +186,14 @@ async function evaluate(
   const isBaseline = set === 'test' && work.restoreDigest === sourceState && work.stage === 0;
   if (isBaseline) return baselines({ work, rank, members: promptOptions.members }, test);
   const tested = await test();
-  if (!duplicates || set !== 'test' || rank !== 0) return tested;
-  return { ...tested, fingerprints: await duplicates.store(printWork(link, runtime, revision)) };
+  if (set !== 'test' || rank !== 0) return tested;
+  const printing = printWork(link, runtime, revision);
+  const labelScores = await reviewLabels({ ...printing, context, store, link, revision, pooled: runtime.pooled });
+  return {
+    ...tested,
+    ...(duplicates && { fingerprints: await duplicates.store(printing) }),
+    ...(labelScores && { labelScores }),
+  };
 }
 
 /** Collects the feature cache's activity since the last call. `written` is its total on disk at that call. */

@@ -456,13 +456,15 @@ export interface Pending {
   readonly testSums: EvaluationSums | null;
   /** The blob with the fingerprints of the training samples, which the test has reported. */
   readonly fingerprints?: string;
+  /** The result of the label review, which the test has reported. */
+  readonly labelScores?: NonNullable<Report__Output['labelScores']>;
 }
 
 export type Result = Pick<
   Report__Output,
   'trained' | 'evaluated' | 'stored' | 'finished' | 'ranked' | 'halted' | 'prepared' | 'result'
 > &
-  Partial<Pick<Report__Output, 'features' | 'completions' | 'diverged' | 'fingerprints'>>;
+  Partial<Pick<Report__Output, 'features' | 'completions' | 'diverged' | 'fingerprints' | 'labelScores'>>;
 
 /** A finished stage, as the stage cache stores it. */
 export interface StageResult {

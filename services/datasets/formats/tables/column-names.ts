@@ -108,6 +108,12 @@ export function fillsTemplate(name: string, label: string | undefined): boolean 
   return label === 'template' && (name === 'label' || name === 'placeholders');
 }
 
+/** Whether a column has the probe's result in a run's label-review.csv. */
+export function isReviewColumn(name: string, header: readonly string[]): boolean {
+  const own = ['suggestion', 'margin'];
+  return own.includes(name) && own.every((one) => header.includes(one));
+}
+
 /** Whether a name is a common one for any of these columns. */
 export function isNamedLike(name: string, ...columns: KnownColumn[]): boolean {
   const keyFor = (column: KnownColumn) => (column === 'start' || column === 'end' ? timeKey(name) : columnKey(name));

@@ -11,6 +11,7 @@ import {
   fillsTemplate,
   groupColumnNames,
   isNamedLike,
+  isReviewColumn,
   isTimeColumn,
   type TableColumns,
 } from './column-names.ts';
@@ -124,7 +125,7 @@ function unassignedColumns(
 ): number[] {
   const used = new Set([file, label, id, split, timeRange?.start, timeRange?.end]);
   const isOther = (name: string): boolean =>
-    isNamedLike(name, 'label', 'split') || isTimeColumn(name) || fillsTemplate(name, header[label ?? -1]);
+    isNamedLike(name, 'label', 'split') || isTimeColumn(name) || isReviewColumn(name, header) || fillsTemplate(name, header[label ?? -1]);
   return [...header.keys()].filter((index) => !used.has(index) && !isOther(header[index] as string));
 }
 

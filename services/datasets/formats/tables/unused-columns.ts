@@ -11,6 +11,7 @@ import {
   fillsTemplate,
   groupColumnNames,
   isNamedLike,
+  isReviewColumn,
   isTimeColumn,
   nonSecondTimeColumns,
   type TableColumns,
@@ -62,7 +63,7 @@ export function accountForTable(
     // A split column with another name is not used automatically, because that would change the splits of existing job files.
     if (split === undefined && asSplitColumn(table, header.indexOf(name)) !== undefined)
       return `to use it as the splits, set data.columns: {split: "${name}"}`;
-    if (texts.includes(name))
+    if (texts.includes(name) && !isReviewColumn(name, header))
       return `for text pairs, set data.columns: {text: "${header[sample]}", textPair: "${name}"}`;
     return !of.canBeInline && !of.hasTimeRanges && boxColumns.test(columnKey(name))
       ? 'to train on boxes, use task: objectDetection'
@@ -72,6 +73,7 @@ export function accountForTable(
   const isMetadata = (name: string): boolean =>
     /^probabilit(y$|ies: )/.test(name) ||
     (['unknown', 'moments', 'undecoded'].includes(name) && header.includes('probability')) ||
+    isReviewColumn(name, header) ||
     (name === 'file' && header[sample] === 'path') ||
     (of.hasTimeRanges && isTimeColumn(name)) ||
     groupColumnNames.has(columnKey(name)) ||

@@ -1,5 +1,5 @@
-// Collects the page's inputs other than the report: the event log, and thumbnails of the worst mistakes and
-// near-duplicates.
+// Collects the page's inputs other than the report: the event log, and thumbnails of the worst mistakes,
+// suspicious labels and near-duplicates.
 
 import { readFile } from 'node:fs/promises';
 import { columnsOf, type DataManifest, type SplitName, timeRangeOf } from '@thaw/common/data/manifest.ts';
@@ -79,8 +79,10 @@ export async function makeReportPage({
       return (await makeThumbnails(files, options)) as [Thumbnail, Thumbnail];
     }),
   );
+  const suspects = (shown.report.labelReview?.listed ?? []).map(({ split, id }) => fileOf(split, id));
+  const suspectThumbnails = await makeThumbnails(suspects, options);
   const history = runHistory(shown.report.stages, loggedEpochs(await readLog(eventsFile)));
-  return reportPage({ ...shown, history, thumbnails, examples, nearDuplicatePairs });
+  return reportPage({ ...shown, history, thumbnails, examples, suspectThumbnails, nearDuplicatePairs });
 }
 
 /**

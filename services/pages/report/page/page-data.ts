@@ -17,6 +17,8 @@ export interface PageData {
   readonly thumbnails: readonly Thumbnail[];
   /** A detector's correct predictions on the test set. */
   readonly examples?: readonly { readonly id: string; readonly thumbnail: Thumbnail | undefined }[];
+  /** Thumbnails of report.labelReview.listed, in its order. */
+  readonly suspectThumbnails?: readonly Thumbnail[];
   /** Thumbnails of the first pairs of report.nearDuplicates.listed, in its order. */
   readonly nearDuplicatePairs: readonly (readonly [Thumbnail, Thumbnail])[];
 }

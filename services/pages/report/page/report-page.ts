@@ -14,6 +14,7 @@ import { examplesSection } from './section/examples.ts';
 import { featureCacheSection } from './section/feature-cache.ts';
 import { forgettingSection } from './section/forgetting.ts';
 import { headSearchSection } from './section/head-search.ts';
+import { labelReviewSection } from './section/label-review.ts';
 import { mistakesSection } from './section/mistakes.ts';
 import { nearDuplicatesSection } from './section/near-duplicates.ts';
 import { rankingSection } from './section/ranking.ts';
@@ -28,6 +29,7 @@ export function reportPage(data: PageData): string {
     ...completionsSection(data),
     ...examplesSection(data),
     ...(data.report.test.count === 0 ? [] : testSections(data)),
+    ...labelReviewSection(data),
     curvesSection(data),
     ...forgettingSection(data),
     stagesSection(data),

@@ -149,10 +149,10 @@ export class PackTier<Store extends PackStore = PackStore> {
 
   /**
    * Admits the missing samples in the given order, as far as the store has room. Trainers with the same demands
-   * therefore admit the same samples. Levels that are neither demanded nor `spared` may be evicted. Returns whether all
-   * samples fit.
+   * therefore admit the same samples. Levels that are neither demanded nor `spared` may be evicted. `takenBytes` of the
+   * room are not available. Returns whether all samples fit.
    */
-  async reserve(demands: readonly SampleDemand[], spared: readonly Level[] = []): Promise<boolean> {
+  async reserve(demands: readonly SampleDemand[], spared: readonly Level[] = [], takenBytes = 0): Promise<boolean> {
     const missing = demands.map(({ level, samples, isAdditional }) => ({
       level,
       isAdditional,
@@ -160,7 +160,7 @@ export class PackTier<Store extends PackStore = PackStore> {
     }));
     const wantedBytes = sumOf(missing.map(({ level, samples }) => samples.length * packBytes(level, 1)));
     const inUse = [...demands.map(({ level }) => level), ...spared].map(({ key }) => key);
-    const roomBytes = wantedBytes > 0 ? await this.store.reserve(inUse, wantedBytes) : 0;
+    const roomBytes = wantedBytes > 0 ? Math.max(0, (await this.store.reserve(inUse, takenBytes + wantedBytes)) - takenBytes) : 0;
     this.isRefusing = false;
     let leftBytes = roomBytes;
     for (const { level, samples, isAdditional } of missing) {
@@ -172,6 +172,12 @@ export class PackTier<Store extends PackStore = PackStore> {
       opened.fits = admitted.length === samples.length;
     }
     return roomBytes >= wantedBytes;
+  }
+
+  /** The size of the rows that other levels have room for, but have not added yet. */
+  admittedBytesBesides({ key }: Level): number {
+    const others = [...this.#levels.values()].filter(({ level }) => level.key !== key);
+    return sumOf(others.map(({ level, admitted }) => admitted.size * packBytes(level, 1)));
   }
 
   /** The packs that this process has written and of whose rows less than half are demanded. */

@@ -8,6 +8,7 @@ import { rowBytesOf } from '@thaw/graph/stored-features.ts';
 import { type BucketFeatureOptions, featuresOfBuckets } from '../../cache/bucket-features.ts';
 import type { FeatureSourceOptions } from '../../cache/feature-options.ts';
 import { featureSource } from '../../cache/feature-source.ts';
+import type { Level } from '../../cache/level.ts';
 import type { StoreFit } from '../../cache/store-fit.ts';
 import { bucketModel, distinctLengths, type LengthOf } from '../../data/text-lengths.ts';
 import { disposeAll } from '../../engine/device/device.ts';
@@ -48,10 +49,11 @@ export function bucketSources(options: SharedOptions, boundaries: Boundaries) {
       return { partition: short, level: { ...full.level, key, rowBytes: rowBytesOf(bucket.graph, short) } };
     });
   };
+  const isTarget = (one: LevelOf): boolean => sameBoundary(one.partition, partition);
   const open: BucketFeatureOptions['open'] = (length, shared) => {
     const { model, blockSize, loadBlock } = bucketModel(options, length);
     const levels = levelsAt(length);
-    const target = levels.find((one) => sameBoundary(one.partition, partition)) as LevelOf;
+    const target = levels.find(isTarget) as LevelOf;
     const { routes, dispose } = routesTo(target, { model, blockSize, levels, toCome });
     programs.push({ dispose });
     const source = featureSource({
@@ -73,9 +75,13 @@ export function bucketSources(options: SharedOptions, boundaries: Boundaries) {
     floats,
     padding: partition.boundary[i] === graph.input ? -1 : 0,
   }));
+  const byLength = distinctLengths(options.context).map((length) => [length, levelsAt(length)] as const);
+  const targets = new Map(byLength.map(([length, levels]) => [length, levels.find(isTarget)?.level]));
   return {
     source: featuresOfBuckets({ ...options, lengthOf, parts, open }),
-    levels: distinctLengths(options.context).flatMap((length) => levelsAt(length).map(({ level }) => level)),
+    levels: byLength.flatMap(([, levels]) => levels.map(({ level }) => level)),
+    /** The level of the stage's boundary for texts of a length. */
+    levelAt: (length: number) => targets.get(length) as Level,
     dispose: () => disposeAll(programs),
   };
 }

@@ -33,6 +33,7 @@ import { type IsSkipped, noneSkipped, withoutSkipped } from '../../data/skipped-
 import { lengthsIn } from '../../data/text-lengths.ts';
 import { disposeAll } from '../../engine/device/device.ts';
 import type { EngineClass, EngineModel, StageProgram } from '../../engine/engine.ts';
+import { type PooledFeatures, pooledLevel } from '../../label-review/pooled-level.ts';
 import { residentFeatures } from '../device/resident-features.ts';
 import { probeSamples } from '../probe/probe.ts';
 import { featuresOfSamples } from '../step/mixed-input.ts';
@@ -68,6 +69,8 @@ export interface StageFeatures {
   readonly previousTask: FeatureSource | null;
   /** Reads samples as the source does, for micro-batches that are mixed at the input. */
   readonly loadBlock: LoadBlock;
+  /** Null if the job's labels cannot be reviewed. */
+  readonly pooled: PooledFeatures | null;
   /** Frees the programs; cached rows remain in the store. */
   dispose(): void;
 }
@@ -86,6 +89,8 @@ export interface StagePosition {
   readonly stages: readonly ResolvedStage[];
   /** One for each stage. */
   readonly cuts: readonly StageCut[];
+  /** The job with its chosen head and the layers of all stages. Absent in a process that trains no job. */
+  readonly whole?: JobContext;
 }
 
 export interface StagePrograms {
@@ -119,6 +124,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
   const positionOf = positionsIn(blockSize);
   const lengthOf = lengthsIn(context);
   const readBefore = probeSamples(context).filter((ref) => !options.isUnchecked?.(ref));
+  const keyFacts = { preprocessing, rules, engineClass, blockSize };
 
   /** Returns a level for each boundary, keyed by the current weights. */
   const levelsAt = (modelGraph: Graph, wanted: readonly Partition[]): LevelOf[] => {
@@ -127,8 +133,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
     const names = modelGraph.layers.filter(({ path }) => inPrefix.has(path)).flatMap(({ weights }) => weights);
     const digest = weightDigests(model.readWeights(names.map(({ name }) => name)));
     return partitions.map((partition) => {
-      const facts = { graph: modelGraph, preprocessing, rules, engineClass, blockSize };
-      const key = prefixKey(facts, partition, digest);
+      const key = prefixKey({ ...keyFacts, graph: modelGraph }, partition, digest);
       const level = { key, name: partition.boundary.join(' + '), rowBytes: rowBytesOf(modelGraph, partition) };
       return {
         partition,
@@ -177,7 +182,9 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
         level &&
         lengthOf &&
         bucketSources(shared, { partition: program.partition, levels, toCome, lengthOf, positionsIn });
-      const retained = [...levels, ...(previousTaskLevel ? [previousTaskLevel] : [])].map((one) => one.level);
+      const pooled = position.whole ? pooledLevel(position.whole, cuts, keyFacts) : null;
+      const retained = [...levels, previousTaskLevel, pooled].flatMap((one) => one?.level ?? []);
+      const sourceOf = (ref: SampleRef) => (buckets && lengthOf ? buckets.levelAt(lengthOf(ref)) : (level as Level));
       store.retain([
         ...retained,
         ...(buckets?.levels ?? []),
@@ -224,6 +231,7 @@ export function stageFeatures(given: FeatureOptions): StageFeaturesFactory {
         takesSamples,
         previousTask: previousTask && previousTaskSource(previousTask),
         loadBlock: withoutSkipped(loadBlock, isSkipped, reader.rowBytes),
+        pooled: pooled && { ...pooled, ...(level?.key === pooled.sourceKey && { sourceOf }) },
         dispose: () => disposeAll([opened, buckets, resident]),
       };
     },

@@ -56,6 +56,7 @@ export interface StageRuntime extends TrainingStage {
   readonly hasPretrainedPrefix: boolean;
   readonly program: StageProgram;
   readonly features: BatchSource;
+  readonly pooled: StageFeatures['pooled'];
   /** Evaluates the previous task; null without retention. */
   readonly previousTask: PreviousTaskProgram | null;
   readonly loadBlock: LoadBlock;
@@ -250,7 +251,7 @@ function openStage(options: StagesOptions, entry: StageEntry): Current {
   // The other stages may train layers that this stage's model lacks.
   const cuts = widestCuts(options.context.graph, stages);
   const features = options.features.open(
-    { index, stages, cuts },
+    { index, stages, cuts, whole: options.context },
     { model, program, previousTask },
     { checkCanceled, onFull },
   );
@@ -332,6 +333,7 @@ function stageRuntime(parts: RuntimeParts, step: TrainingStep): Omit<StageRuntim
     program,
     layout,
     features: features.source,
+    pooled: features.pooled,
     previousTask:
       previousTask && features.previousTask ? { program: previousTask, features: features.previousTask } : null,
     loadBlock: features.loadBlock,
