@@ -380,6 +380,12 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       options: { sizes: '250000 (videos)' },
       load: async () => (await import('./large-video/full-size/twins.ts')).benchTwins,
     },
+    'label-review': {
+      summary: "CPU time and memory of a large job's search for wrong labels",
+      note: 'Takes five minutes on one core.',
+      options: { sizes: '40,400 (classes)' },
+      load: async () => (await import('./large-video/full-size/label-review.ts')).benchLabelReview,
+    },
     'video-plan': {
       summary: 'The planned GPU hours of a job on 250,000 videos',
       note: 'Uses the decoding times that the copies benchmark has stored.',

@@ -7,6 +7,7 @@ import type { GpuStepResult } from '../../../bench/compile/gpu-step.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
 import type { VideoInferenceResult } from '../../../bench/inference/video-inference.ts';
 import type { FullSizeResult } from '../../../bench/large-video/full-size/full-size.ts';
+import type { LabelReviewResult } from '../../../bench/large-video/full-size/label-review.ts';
 import type { TwinsResult } from '../../../bench/large-video/full-size/twins.ts';
 import type { PhaseResult } from '../../../bench/large-video/phases.ts';
 import type { PublishedResult } from '../../../bench/models/published.ts';
@@ -71,6 +72,15 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
       ...[one.cpuSeconds.fingerprints, one.cpuSeconds.index, one.cpuSeconds.search].map(
         (time) => `${Math.round(time)} s`,
       ),
+    ],
+  ),
+  'label-review': each<LabelReviewResult>(
+    ['videos', 'classes', 'pooling, on all trainers', 'scoring, on one', 'table', 'memory for scoring'],
+    (one) => [
+      one.videos.toLocaleString('en-US'),
+      String(one.classes),
+      ...[one.cpuSeconds.pooling, one.cpuSeconds.scoring, one.cpuSeconds.table].map((time) => `${Math.round(time)} s`),
+      `${Math.round(one.scoringBytes / 1e6)} MB`,
     ],
   ),
   roofline: rooflineTable,

@@ -204,7 +204,10 @@ async function copy(world: World, workspace: Workspace, { name, out, options }: 
     await claimOutput(out, { uid, name: mark.name, jobDigest, overwrite: options.overwrite });
   const corrected = await correctedTables(out);
   for (const table of corrected)
-    writeText(world.stderr, `warning: keeping your corrections in ${shownPath(world, table)}; move it to download the job's table\n`);
+    writeText(
+      world.stderr,
+      `warning: keeping your corrections in ${shownPath(world, table)}; move it to download the job's table\n`,
+    );
   const line = progressLine(world.stderr, systemClock, bytesText);
   const { cacheDirectory } = world;
   const unfinished = path.join(out, '.thaw', 'unfinished');
@@ -214,7 +217,9 @@ async function copy(world: World, workspace: Workspace, { name, out, options }: 
       unfinished,
       async digests(files) {
         const found = await digestsOfExisting(files, { root: out, source: out, cacheDirectory });
-        return files.map((file, i) => (corrected.includes(path.join(out, file.path)) ? file.sha256 : (found[i] ?? null)));
+        return files.map((file, i) =>
+          corrected.includes(path.join(out, file.path)) ? file.sha256 : (found[i] ?? null),
+        );
       },
       progress: (done, total) => line.show(name, done, total),
     });

@@ -430,7 +430,12 @@ function onTested(state: JobState, now: number, results: readonly Result[], temp
       ...crossEntropy,
       ...(state.plan.prompts && { completions: completionsIn(state.plan, results) }),
     },
-    pending: { ...state.pending, testSums: sums, ...(fingerprints && { fingerprints }), ...(labelScores && { labelScores }) },
+    pending: {
+      ...state.pending,
+      testSums: sums,
+      ...(fingerprints && { fingerprints }),
+      ...(labelScores && { labelScores }),
+    },
   };
   const logged = record(tested, now, { kind: 'tested', test: metrics, epoch, ...leak });
   return state.storesAfterTest ? storeState(logged, 'end of a stage') : exportUnlessWorse(logged, now);

@@ -27,8 +27,8 @@ import { isRefusal, withFaultsAsBadSamples } from '../remote/object-faults.ts';
 import { type CachedChunks, cacheChunks, cutFolder, findCachedChunks } from './chunk-cache.ts';
 import { chunkVideos } from './chunk-videos.ts';
 import { type ChunkingCallback, chunkingProgress } from './chunking-progress.ts';
-import { withGroupsOf } from './text-rows.ts';
 import { openSequenceWriter } from './sequence-writer.ts';
+import { withGroupsOf } from './text-rows.ts';
 
 export interface ChunkingOptions {
   readonly modality: Modality;
@@ -84,7 +84,9 @@ export async function chunkSamples(
   const prompts = promptOf && (await sampleTestSet(manifest, { read, most: promptsMax }, promptOf));
   const isClassified = labelRules(labels).stored === 'class';
   const texts = { manifest, root: data.root, ...(data.remote && { remote: data.remote }) };
-  const sequences = isClassified ? { manifest: withGroupsOf(manifest, cut.manifest), texts } : { manifest: cut.manifest };
+  const sequences = isClassified
+    ? { manifest: withGroupsOf(manifest, cut.manifest), texts }
+    : { manifest: cut.manifest };
   return {
     data: { ...here, ...sequences, root: folder, warnings },
     samples: { ...samples, settings: chunker.settings },

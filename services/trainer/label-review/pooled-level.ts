@@ -5,7 +5,7 @@ import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { keyedStream, permutation } from '@thaw/common/random/stream.ts';
 import { float16Max, toFloat16 } from '@thaw/common/tensors/half-precision.ts';
-import { clipProbeOf } from '@thaw/graph/head-search/clip-pooling.ts';
+import { type ClipProbe, clipProbeOf } from '@thaw/graph/head-search/clip-pooling.ts';
 import { hasPretrainedPrefix, prefixComputes, type StageCut } from '@thaw/graph/stages/feature-levels.ts';
 import { stageGraph } from '@thaw/graph/stages/stage-parts.ts';
 import { framingsOf } from '@thaw/tasks/modalities/test-views.ts';
@@ -38,7 +38,8 @@ export function pooledLevel(
   facts: Omit<PrefixKeyInputs, 'graph'>,
 ): PooledFeatures | null {
   const [[stage], [cut]] = [job.stages, cuts];
-  if (!stage || !cut || labelRulesOf(job.task).stored !== 'class' || manifest.classes.length > reviewedClassesMax) return null;
+  if (!stage || !cut || labelRulesOf(job.task).stored !== 'class' || manifest.classes.length > reviewedClassesMax)
+    return null;
   const { partition, isFresh, trained } = cut;
   const isFrozen = [...trained].every((path) => !path.startsWith('backbone/')) && hasPretrainedPrefix(cuts, 0);
   if (!isFrozen || isFresh || !prefixComputes(partition)) return null;
@@ -51,13 +52,22 @@ export function pooledLevel(
   const pooling = job.model.head.find((layer) => layer.kind === 'clipPooling')?.pooling ?? 'mean';
   const sourceKey = prefixKey({ ...facts, graph }, partition, weightDigests(source));
   const key = digestOfJson({ sourceKey, pooling, pooledWidthMax }).slice(-64);
+  const pool = clipProbe?.pool ?? ((row: Float32Array) => meanOverPositions(row, channels));
+  return { ...pooledRows(key, { width, pool }), sourceKey };
+}
+
+/** Returns the level for the vectors of a pooling, and the function that makes its rows. */
+export function pooledRows(
+  key: string,
+  { width, pool }: Pick<ClipProbe, 'width' | 'pool'>,
+): Omit<PooledFeatures, 'sourceKey'> {
   const shorten = shortening(width);
   return {
     level: { key, name: 'pooled features', rowBytes: 2 * Math.min(width, pooledWidthMax) },
-    sourceKey,
-    pool(row) {
-      const vector = shorten(clipProbe?.pool(row) ?? meanOverPositions(row, channels));
-      return vector.every((value) => Math.abs(value) <= float16Max) ? viewBytes(toFloat16(vector)) : null;
+    pool(features) {
+      const vector = shorten(pool(features));
+      for (const value of vector) if (!(Math.abs(value) <= float16Max)) return null;
+      return viewBytes(toFloat16(vector));
     },
   };
 }
@@ -66,7 +76,8 @@ export function pooledLevel(
 export function reviewedView(job: JobContext['job']): (sample: ReviewedSample) => SampleRef {
   const framings = framingsOf(job.data.testViews);
   const [view, framing] = [firstView(job), framings[framings.length >> 1]];
-  return ({ set, index }) => framedRef({ set, index, view: set === 'train' ? view : 0 }, set === 'test' ? framing : undefined);
+  return ({ set, index }) =>
+    framedRef({ set, index, view: set === 'train' ? view : 0 }, set === 'test' ? framing : undefined);
 }
 
 function meanOverPositions(features: Float32Array, channels: number): Float32Array {
@@ -81,10 +92,13 @@ function meanOverPositions(features: Float32Array, channels: number): Float32Arr
  * Adds each feature of a longer vector to a random position, with a random sign. That preserves dot products in
  * expectation (feature hashing; Weinberger et al., 2009).
  */
-export function shortening(width: number): (vector: Float32Array) => Float32Array {
+function shortening(width: number): (vector: Float32Array) => Float32Array {
   if (width <= pooledWidthMax) return (vector) => vector;
   // Each position gets equally many features, and their signs are independent.
-  const [order, signs] = [0, 1].map((draw) => permutation(keyedStream(0, 'hashing', draw), width)) as [Uint32Array, Uint32Array];
+  const [order, signs] = [0, 1].map((draw) => permutation(keyedStream(0, 'hashing', draw), width)) as [
+    Uint32Array,
+    Uint32Array,
+  ];
   return (vector) => {
     const sums = new Float32Array(pooledWidthMax);
     for (let i = 0; i < width; i++) {

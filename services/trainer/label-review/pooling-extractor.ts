@@ -13,7 +13,7 @@ import { type PooledFeatures, reviewedView } from './pooled-level.ts';
 export interface PoolingWork extends Pick<PrintWork, 'wait'> {
   readonly context: Pick<JobContext, 'job'>;
   readonly store: FeatureStore;
-  readonly pooled: PooledFeatures | null;
+  readonly pooled: Omit<PooledFeatures, 'sourceKey'> | null;
 }
 
 const readBytesMax = 32 * 2 ** 20;

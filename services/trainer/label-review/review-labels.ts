@@ -32,7 +32,10 @@ export async function reviewLabels(work: ReviewWork): Promise<LabelScores | null
   if (context.manifest.classes.length > reviewedClassesMax)
     return { skipped: `the dataset has more than ${reviewedClassesMax} classes` };
   if (!pooled)
-    return { skipped: 'the job computes no frozen features of the whole backbone; a first stage that trains only the head does' };
+    return {
+      skipped:
+        'the job computes no frozen features of the whole backbone; a first stage that trains only the head does',
+    };
   return storeScores(work, pooled.level).catch((thrown: unknown) => {
     link.check(revision);
     return { skipped: `scoring has failed: ${messageOf(thrown)}` };
@@ -45,7 +48,8 @@ async function storeScores({ context, store, link, revision, wait }: ReviewWork,
   const refs = samples.map(reviewedView(job));
   await wait(store.discoverTrusted(level), 'cache');
   const available = [...refs.keys()].filter((sample) => store.tierOf(level, refs[sample] as SampleRef) !== null);
-  if (available.length === 0) return { skipped: 'the shared feature cache is disabled or too small, or has lost the frozen features' };
+  if (available.length === 0)
+    return { skipped: 'the shared feature cache is disabled or too small, or has lost the frozen features' };
   const scores = await scoreLabels({
     ...reviewFolds(manifest, samples),
     classes: manifest.classes.length,

@@ -132,7 +132,16 @@ interface LatestEvaluation {
 }
 
 async function evaluate(
-  { link, context, stages, model, store, baselines, duplicates, latest }: JobParts & { readonly latest: LatestEvaluation },
+  {
+    link,
+    context,
+    stages,
+    model,
+    store,
+    baselines,
+    duplicates,
+    latest,
+  }: JobParts & { readonly latest: LatestEvaluation },
   work: Evaluate__Output,
   { generation, rank, revision }: Membership,
   nextEpoch: Upcoming | undefined,

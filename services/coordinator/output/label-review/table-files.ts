@@ -19,7 +19,8 @@ export async function correctedTables(out: string): Promise<string[]> {
 /** Removes the unedited tables of earlier runs, except the job's own dataset. Returns the path for a new table. */
 export async function clearTables(out: string, dataSource: string): Promise<string> {
   for (const file of await tablesIn(out))
-    if (path.basename(file) !== path.basename(dataSource.replace(/^file:/, '')) && (await isUnedited(file))) await rm(file);
+    if (path.basename(file) !== path.basename(dataSource.replace(/^file:/, '')) && (await isUnedited(file)))
+      await rm(file);
   let file = resultFiles(out).labelReview;
   for (let number = 2; await pathExists(file); number++) file = path.join(out, `${stem}-${number}.csv`);
   return file;

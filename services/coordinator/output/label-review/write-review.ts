@@ -45,7 +45,11 @@ export async function writeLabelReview(
     const ranking = rankingOf(prepared.manifest, await blobs.read(reported.digest));
     const inputs = openInputCells(prepared);
     await writeTable(file, tableLines(prepared.manifest, ranking, inputs)).finally(inputs.close);
-    return { ...summaryOf(ranking), table: path.basename(file), ...(inputs.columns.length === 0 && { hasOnlyIds: true }) };
+    return {
+      ...summaryOf(ranking),
+      table: path.basename(file),
+      ...(inputs.columns.length === 0 && { hasOnlyIds: true }),
+    };
   } catch (thrown) {
     return reported && without(`the table could not be written: ${messageOf(thrown)}`);
   }
@@ -84,7 +88,9 @@ function summaryOf(ranking: Ranking): LabelReview {
 
 async function* tableLines({ sets }: DataManifest, ranking: Ranking, inputs: InputCells): AsyncGenerator<string> {
   const hasGroups = splitNames.some((set) => sets[set].groups);
-  let rows: Cell[][] = [[...inputs.columns, 'label', 'suggestion', 'margin', 'split', ...(hasGroups ? ['group'] : []), 'id']];
+  let rows: Cell[][] = [
+    [...inputs.columns, 'label', 'suggestion', 'margin', 'split', ...(hasGroups ? ['group'] : []), 'id'],
+  ];
   for (const [sample, { label, suggestion, margin, split, id }] of ranking()) {
     const group = hasGroups ? [sets[split].groups?.at(sample.index)] : [];
     rows.push([...inputs.of(sample), label, suggestion, Number.isNaN(margin) ? null : margin, split, ...group, id]);

@@ -125,7 +125,10 @@ function unassignedColumns(
 ): number[] {
   const used = new Set([file, label, id, split, timeRange?.start, timeRange?.end]);
   const isOther = (name: string): boolean =>
-    isNamedLike(name, 'label', 'split') || isTimeColumn(name) || isReviewColumn(name, header) || fillsTemplate(name, header[label ?? -1]);
+    isNamedLike(name, 'label', 'split') ||
+    isTimeColumn(name) ||
+    isReviewColumn(name, header) ||
+    fillsTemplate(name, header[label ?? -1]);
   return [...header.keys()].filter((index) => !used.has(index) && !isOther(header[index] as string));
 }
 

@@ -57,7 +57,8 @@ export async function fitFoldProbes(
   };
 
   const byFold = new Map<number, FoldSums>();
-  for (const fold of new Set(samples.folds)) byFold.set(fold, await sumsOf(all.filter((one) => samples.folds[one] === fold)));
+  for (const fold of new Set(samples.folds))
+    byFold.set(fold, await sumsOf(all.filter((one) => samples.folds[one] === fold)));
   const total = [...byFold.values()].reduce((sum, one) => combined(sum, one, 1));
   const weights = new Map<number, Matrix>();
   for (const [fold, own] of byFold) {
@@ -76,7 +77,9 @@ function solve({ products, classSums }: FoldSums, penalty: number): Matrix {
   const bias = products.length - 1;
   const rowSum = products[bias] as Float64Array;
   const shares = classSums.map((sum) => (sum[bias] as number) / (rowSum[bias] as number));
-  const right = classSums.map((sum, label) => sum.map((value, i) => value - (shares[label] as number) * (rowSum[i] as number)));
+  const right = classSums.map((sum, label) =>
+    sum.map((value, i) => value - (shares[label] as number) * (rowSum[i] as number)),
+  );
   const weights = choleskySolve(products, penalty, right);
   for (const [label, row] of weights.entries()) row[bias] = (row[bias] as number) + (shares[label] as number);
   return weights;

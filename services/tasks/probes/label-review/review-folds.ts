@@ -8,7 +8,10 @@ import type { ReviewedSample } from './label-scores.ts';
 export const reviewFoldCount = 5;
 
 /** Each group goes to the fold with the fewest samples of its classes so far. Copies without a group stay together too. */
-export function reviewFolds({ sets, classes }: Pick<DataManifest, 'sets' | 'classes'>, samples: readonly ReviewedSample[]) {
+export function reviewFolds(
+  { sets, classes }: Pick<DataManifest, 'sets' | 'classes'>,
+  samples: readonly ReviewedSample[],
+) {
   const labels = Int32Array.from(samples, ({ set, index }) => sets[set].labels[index] as number);
   const units = groupBy(samples.keys(), (sample) => {
     const { set, index } = samples[sample] as ReviewedSample;

@@ -34,10 +34,14 @@ export async function scoreLabels(data: ReviewedFeatures): Promise<LabelScores> 
   const scores = { margins: new Float32Array(labels.length).fill(Number.NaN), rivals: new Int32Array(labels.length) };
   const chosen = fittedSubset(data);
   const { fitted, featuresAt } = await readFitted(data, chosen);
-  const [fittedLabels, fittedFolds] = [labels, folds].map((all) => fitted.map((one) => all[one])) as [number[], number[]];
+  const [fittedLabels, fittedFolds] = [labels, folds].map((all) => fitted.map((one) => all[one])) as [
+    number[],
+    number[],
+  ];
   if (new Set(fittedFolds).size < 2) return scores;
   const foldBits = new Uint8Array(classes);
-  for (const [i, label] of fittedLabels.entries()) foldBits[label] = (foldBits[label] as number) | (1 << (fittedFolds[i] as number));
+  for (const [i, label] of fittedLabels.entries())
+    foldBits[label] = (foldBits[label] as number) | (1 << (fittedFolds[i] as number));
   const keep = (sample: number, row: Float64Array): void => {
     const label = labels[sample] as number;
     if (((foldBits[label] as number) & ~(1 << (folds[sample] as number))) === 0) return;
@@ -48,11 +52,19 @@ export async function scoreLabels(data: ReviewedFeatures): Promise<LabelScores> 
 
   if (chosen.length === available.length && chosen.length <= width) {
     // The dual form has one unknown per sample, so a tiny job costs next to nothing.
-    const examples = fittedLabels.map((label, i) => ({ labels: [label], fold: fittedFolds[i] as number, features: featuresAt(i) }));
-    for (const [i, row] of (await predictLabels(examples, classes, { penalty, pause })).entries()) keep(fitted[i] as number, row);
+    const examples = fittedLabels.map((label, i) => ({
+      labels: [label],
+      fold: fittedFolds[i] as number,
+      features: featuresAt(i),
+    }));
+    for (const [i, row] of (await predictLabels(examples, classes, { penalty, pause })).entries())
+      keep(fitted[i] as number, row);
     return scores;
   }
-  const probes = await fitFoldProbes({ labels: fittedLabels, folds: fittedFolds, featuresAt }, classes, { penalty, pause });
+  const probes = await fitFoldProbes({ labels: fittedLabels, folds: fittedFolds, featuresAt }, classes, {
+    penalty,
+    pause,
+  });
   const blocks = Array.from({ length: reviewFoldCount }, () => new Map<number, Float32Array>());
   const flush = async (fold: number): Promise<void> => {
     const block = blocks[fold] as Map<number, Float32Array>;
@@ -67,7 +79,8 @@ export async function scoreLabels(data: ReviewedFeatures): Promise<LabelScores> 
   };
   for (const [i, sample] of fitted.entries()) await add(sample, featuresAt(i));
   const isChosen = new Set(chosen);
-  for await (const [sample, row] of data.read(available.filter((one) => !isChosen.has(one)))) await add(sample, fromFloat16(row));
+  for await (const [sample, row] of data.read(available.filter((one) => !isChosen.has(one))))
+    await add(sample, fromFloat16(row));
   for (const [fold, block] of blocks.entries()) if (block.size > 0) await flush(fold);
   return scores;
 }

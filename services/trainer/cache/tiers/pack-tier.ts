@@ -160,7 +160,8 @@ export class PackTier<Store extends PackStore = PackStore> {
     }));
     const wantedBytes = sumOf(missing.map(({ level, samples }) => samples.length * packBytes(level, 1)));
     const inUse = [...demands.map(({ level }) => level), ...spared].map(({ key }) => key);
-    const roomBytes = wantedBytes > 0 ? Math.max(0, (await this.store.reserve(inUse, takenBytes + wantedBytes)) - takenBytes) : 0;
+    const roomBytes =
+      wantedBytes > 0 ? Math.max(0, (await this.store.reserve(inUse, takenBytes + wantedBytes)) - takenBytes) : 0;
     this.isRefusing = false;
     let leftBytes = roomBytes;
     for (const { level, samples, isAdditional } of missing) {

@@ -31,7 +31,9 @@ export function labelReviewSection({ report, job, suspectThumbnails = [] }: Page
     : 'Correct its label column, and use it as the dataset of a new run.';
   const body = [
     note(`${method} ${finding}`),
-    listed.length > 0 ? markup`<ul class="mistakes">${listed.map((one, i) => card(one, noun, suspectThumbnails[i]))}</ul>` : null,
+    listed.length > 0
+      ? markup`<ul class="mistakes">${listed.map((one, i) => card(one, noun, suspectThumbnails[i]))}</ul>`
+      : null,
     unscored.length > 0
       ? note(
           `Not scored: ${unscored.join(', ')}. The job has not computed their frozen features, or their class has no other group. ` +
@@ -43,6 +45,10 @@ export function labelReviewSection({ report, job, suspectThumbnails = [] }: Page
   return [{ ...frame, body }];
 }
 
-function card({ split, id, label, suggestion, margin }: SuspiciousLabel, noun: string, thumbnail: Thumbnail | undefined): Markup {
+function card(
+  { split, id, label, suggestion, margin }: SuspiciousLabel,
+  noun: string,
+  thumbnail: Thumbnail | undefined,
+): Markup {
   return markup`<li>${thumbnailMarkup(thumbnail, `${split} ${noun} ${id}`)}<p>labeled <b class="wrong">${label}</b><br>more likely <b>${suggestion}</b></p><p class="sure">margin ${margin.toFixed(2)}</p><p class="file">${split}: ${id}</p></li>`;
 }
