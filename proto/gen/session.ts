@@ -38,6 +38,7 @@ import type { Hello as _thaw_v1_Hello, Hello__Output as _thaw_v1_Hello__Output }
 import type { Jackknife as _thaw_v1_Jackknife, Jackknife__Output as _thaw_v1_Jackknife__Output } from './thaw/v1/Jackknife.ts';
 import type { KeptSample as _thaw_v1_KeptSample, KeptSample__Output as _thaw_v1_KeptSample__Output } from './thaw/v1/KeptSample.ts';
 import type { KeptSamples as _thaw_v1_KeptSamples, KeptSamples__Output as _thaw_v1_KeptSamples__Output } from './thaw/v1/KeptSamples.ts';
+import type { LabelScores as _thaw_v1_LabelScores, LabelScores__Output as _thaw_v1_LabelScores__Output } from './thaw/v1/LabelScores.ts';
 import type { Leaving as _thaw_v1_Leaving, Leaving__Output as _thaw_v1_Leaving__Output } from './thaw/v1/Leaving.ts';
 import type { MemberInfo as _thaw_v1_MemberInfo, MemberInfo__Output as _thaw_v1_MemberInfo__Output } from './thaw/v1/MemberInfo.ts';
 import type { PassWork as _thaw_v1_PassWork, PassWork__Output as _thaw_v1_PassWork__Output } from './thaw/v1/PassWork.ts';
@@ -112,6 +113,7 @@ export interface ProtoGrpcType {
       Jackknife: MessageTypeDefinition<_thaw_v1_Jackknife, _thaw_v1_Jackknife__Output>
       KeptSample: MessageTypeDefinition<_thaw_v1_KeptSample, _thaw_v1_KeptSample__Output>
       KeptSamples: MessageTypeDefinition<_thaw_v1_KeptSamples, _thaw_v1_KeptSamples__Output>
+      LabelScores: MessageTypeDefinition<_thaw_v1_LabelScores, _thaw_v1_LabelScores__Output>
       Leaving: MessageTypeDefinition<_thaw_v1_Leaving, _thaw_v1_Leaving__Output>
       MemberInfo: MessageTypeDefinition<_thaw_v1_MemberInfo, _thaw_v1_MemberInfo__Output>
       PassWork: MessageTypeDefinition<_thaw_v1_PassWork, _thaw_v1_PassWork__Output>

@@ -64,7 +64,9 @@ async function measure(out: string, classes: number): Promise<LabelReviewResult>
   const startBytes = process.memoryUsage.rss();
   let peakBytes = startBytes;
   const link = {
-    check: () => void (peakBytes = Math.max(peakBytes, process.memoryUsage.rss())),
+    check() {
+      peakBytes = Math.max(peakBytes, process.memoryUsage.rss());
+    },
     store: (bytes: Uint8Array) => blobs.write((append) => append(bytes)),
   };
   // A new store has to index the packs, as a trainer does that has joined late.

@@ -11,6 +11,7 @@ import type { Prepared as _thaw_v1_Prepared, Prepared__Output as _thaw_v1_Prepar
 import type { StateReceived as _thaw_v1_StateReceived, StateReceived__Output as _thaw_v1_StateReceived__Output } from '../../thaw/v1/StateReceived.ts';
 import type { Completion as _thaw_v1_Completion, Completion__Output as _thaw_v1_Completion__Output } from '../../thaw/v1/Completion.ts';
 import type { Diverged as _thaw_v1_Diverged, Diverged__Output as _thaw_v1_Diverged__Output } from '../../thaw/v1/Diverged.ts';
+import type { LabelScores as _thaw_v1_LabelScores, LabelScores__Output as _thaw_v1_LabelScores__Output } from '../../thaw/v1/LabelScores.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface Report {
@@ -29,8 +30,10 @@ export interface Report {
   'activitySeconds'?: ({[key: string]: number | string});
   'diverged'?: (_thaw_v1_Diverged | null);
   'fingerprints'?: (string);
+  'labelScores'?: (_thaw_v1_LabelScores | null);
   'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"stateReceived"|"diverged";
   '_fingerprints'?: "fingerprints";
+  '_labelScores'?: "labelScores";
 }
 
 export interface Report__Output {
@@ -49,6 +52,8 @@ export interface Report__Output {
   'activitySeconds': ({[key: string]: number});
   'diverged'?: (_thaw_v1_Diverged__Output | null);
   'fingerprints'?: (string);
+  'labelScores'?: (_thaw_v1_LabelScores__Output | null);
   'result'?: "trained"|"evaluated"|"stored"|"finished"|"ranked"|"halted"|"prepared"|"stateReceived"|"diverged";
   '_fingerprints'?: "fingerprints";
+  '_labelScores'?: "labelScores";
 }

@@ -21,8 +21,8 @@ export function reviewedSamples({ sets }: Pick<DataManifest, 'sets'>): ReviewedS
   return splitNames.flatMap((set) => Array.from({ length: sets[set].ids.length }, (_, index) => ({ set, index })));
 }
 
-export function encodeScores({ margins, rivals }: LabelScores): Uint8Array {
-  return Buffer.concat([viewBytes(margins), viewBytes(rivals)]);
+export function encodeScores({ margins, rivals }: LabelScores): Uint8Array<ArrayBuffer> {
+  return new Uint8Array(Buffer.concat([viewBytes(margins), viewBytes(rivals)]));
 }
 
 export function decodeScores(bytes: Uint8Array, samples: number): LabelScores {
