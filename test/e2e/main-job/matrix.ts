@@ -52,6 +52,7 @@ export async function testOutcome(outcome: Outcome, chosen: readonly (typeof dis
       ),
       outcomes[outcome].stages,
     );
+    assert.equal(undisturbed.labelReview?.scored.train, undisturbed.samples.train);
   });
 
   for (const disturbance of chosen) {
@@ -61,6 +62,7 @@ export async function testOutcome(outcome: Outcome, chosen: readonly (typeof dis
       const stops = stopsIn(undisturbed).slice(disturbance === 'taken over' ? -5 : 0);
       const report = await disturbedRun(await optionsFor(cwd, outcome, name), name, stops);
       assert.deepEqual(statesOf(report), statesOf(undisturbed));
+      assert.deepEqual(report.labelReview, undisturbed.labelReview);
     });
   }
 }
