@@ -8,12 +8,14 @@ import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { tinyClasses } from '../support/fixtures/tiny-images.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
+import { ownCache } from '../support/own-cache.ts';
 import { thawOutput } from '../support/thaw-process.ts';
 
 it('the report finds the wrong labels, and the corrected table trains and survives --overwrite', async (context) => {
   const folder = await temporaryFolder(context);
   const read = (name: string) => readFile(path.join(folder, name), 'utf8');
-  const run = (...args: string[]) => thawOutput(['run', 'job.yaml', ...args], { cwd: folder });
+  const env = { THAW_CACHE: await ownCache(path.join(folder, 'cache')) };
+  const run = (...args: string[]) => thawOutput(['run', 'job.yaml', ...args], { cwd: folder, env });
   await writeTinyJob(folder, { changes: { spec: { data: { source: 'file:labels.csv', split: undefined } } } });
   const wrong = ['images/circle/003.png', 'images/square/031.png', 'images/stripes/038.png'];
   const rows = tinyClasses.flatMap((name, label) =>
