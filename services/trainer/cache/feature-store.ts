@@ -2,6 +2,7 @@
 // A row is written to every tier that has admitted it, and is read from the nearest one that has it.
 
 import { groupBy } from '@thaw/common/data/group-by.ts';
+import { packBytes } from '@thaw/common/features/pack.ts';
 import type { PackFolder } from '@thaw/common/features/pack-folder.ts';
 import type { Demand, Entry, Level, Row, SampleRef } from './level.ts';
 import type { SampleKeyOf } from './sample-key.ts';
@@ -216,11 +217,17 @@ export class FeatureStore {
     await this.#parts.shared?.reserve([{ level, samples, isAdditional: false }], this.#retained);
   }
 
-  /** Like reserveShared(), but only in the room that the other levels leave. Returns whether all rows fit. */
+  /**
+   * Like reserveShared(), but only in the room that the other levels leave, or in that of a later stage's level which does
+   * not fit anyway. Returns whether all rows fit.
+   */
   async reserveSpare({ level, refs }: Demand): Promise<boolean> {
-    const samples = refs.map((ref) => this.keyOf(ref)).filter(Boolean);
     const { shared } = this.#parts;
-    return (await shared?.reserve([{ level, samples }], this.#retained, shared.admittedBytesBesides(level))) ?? false;
+    if (!shared) return false;
+    const samples = refs.map((ref) => this.keyOf(ref)).filter((sample) => sample && !shared.has(level, sample));
+    const overflowing = this.#demanded.later.find((one) => !shared.fits(one));
+    if (overflowing) shared.withdraw(overflowing, samples.length * packBytes(level, 1));
+    return shared.reserve([{ level, samples }], this.#retained, shared.admittedBytesBesides(level));
   }
 
   /** Finds the rows of a level and trusts all their writers. */

@@ -95,6 +95,19 @@ it('pooled features take only the room that the features leave', async (test) =>
   }
 });
 
+it("pooled features displace some rows of a later stage's level that does not fit anyway", async (test) => {
+  const later: Level = { ...source, key: 'c'.repeat(64) };
+  const job = {
+    ...context.job,
+    trainers: { ...context.job.trainers, cache: { diskBytes: 100 * packBytes(source, 1) } },
+  };
+  const store = aStore({ job, manifest }, await temporaryFolder(test));
+  await store.reserve([{ level: source, refs }], [{ level: later, refs }], 'sharing');
+  assert.ok(await store.reserveSpare({ level: pooled.level, refs }));
+  const admitted = [source, later].map((level) => refs.filter((ref) => store.isSharable(level, ref)).length);
+  assert.deepEqual(admitted, [64, 36 - Math.ceil((64 * packBytes(pooled.level, 1)) / packBytes(source, 1))]);
+});
+
 it('a group is in one fold, and every fold has every class', () => {
   const { labels, folds } = reviewFolds(manifest, samples);
   const groups = samples.map(({ set, index }) => manifest.sets[set].groups?.at(index));

@@ -175,6 +175,13 @@ export class PackTier<Store extends PackStore = PackStore> {
     return roomBytes >= wantedBytes;
   }
 
+  /** Frees `bytes` of a level's room, from the samples with the lowest priority. Does nothing if the level has less. */
+  withdraw(level: Level, bytes: number): void {
+    const { admitted } = this.#open(level);
+    const kept = admitted.size - Math.ceil(bytes / packBytes(level, 1));
+    if (kept >= 0) for (const sample of [...admitted].slice(kept)) admitted.delete(sample);
+  }
+
   /** The size of the rows that other levels have room for, but have not added yet. */
   admittedBytesBesides({ key }: Level): number {
     const others = [...this.#levels.values()].filter(({ level }) => level.key !== key);
