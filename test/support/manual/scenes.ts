@@ -2,6 +2,7 @@
 
 import * as folders from './folders.ts';
 import type { Scene } from './play.ts';
+import { projectScene } from './project-scene.ts';
 
 const training = /epoch +\d/;
 
@@ -81,6 +82,7 @@ export const scenes: readonly Scene[] = [
       { command: 'thaw predict OUT images/ --draw marked', shownBy: ['ls marked', /^one\./] },
     ],
   },
+  projectScene,
   {
     name: 'long videos',
     write: folders.matches,
