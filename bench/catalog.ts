@@ -382,7 +382,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     },
     'label-review': {
       summary: "CPU time and memory of a large job's search for wrong labels",
-      note: 'Takes five minutes on one core.',
+      note: 'Takes four minutes on one core.',
       options: { sizes: '40,400 (classes)' },
       load: async () => (await import('./large-video/full-size/label-review.ts')).benchLabelReview,
     },

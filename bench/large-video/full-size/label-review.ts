@@ -1,6 +1,6 @@
 // The cost of the label review in a job on 250,000 videos, without a model. The frozen features are synthetic, in the shape
 // that V-JEPA 2 stores for three segments, and get the widest pooling. They pass through the trainer's and the coordinator's
-// own code, and through a feature store on this machine's disk.
+// own code, and through a feature store on this machine's disk. The pooling's time is extrapolated from the first chunks.
 
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -30,6 +30,7 @@ export interface LabelReviewResult {
 }
 
 const splits = { train: 230_000, validation: 10_000, test: 10_000 };
+const pooledChunks = 25;
 const shape = [12, 2, 2, 1024];
 const floats = shape.reduce((product, length) => product * length);
 const source: Level = { key: 'a'.repeat(64), name: 'features', rowBytes: 2 * floats, isHalf: true };
@@ -59,7 +60,8 @@ async function measure(out: string, classes: number): Promise<LabelReviewResult>
     return result;
   };
   await mkdir(out);
-  await timed('pooling', () => extract(context, out));
+  const pooledShare = await extract(context, out, (work) => timed('pooling', work));
+  cpuSeconds.pooling /= pooledShare;
   const blobs = diskBlobStore(path.join(out, 'blobs'));
   const startBytes = process.memoryUsage.rss();
   let peakBytes = startBytes;
@@ -84,8 +86,12 @@ async function measure(out: string, classes: number): Promise<LabelReviewResult>
   };
 }
 
-/** Each clip's features are a window of one long random sequence, so generating them takes no time. */
-async function extract(context: Parameters<typeof aStore>[0], cacheDirectory: string): Promise<void> {
+/** Each clip's features are a window of one long random sequence, so generating them takes no time. Returns the share that was pooled. */
+async function extract(
+  context: Parameters<typeof aStore>[0],
+  cacheDirectory: string,
+  timed: (work: () => Promise<void>) => Promise<void>,
+): Promise<number> {
   const refs = reviewedSamples(context.manifest).map(reviewedView(context.job));
   const stream = keyedStream(0, 'example');
   const noise = toFloat16(Float32Array.from({ length: floats + splits.train }, () => stream.uniform() - 0.5));
@@ -99,8 +105,18 @@ async function extract(context: Parameters<typeof aStore>[0], cacheDirectory: st
     pooled,
     wait,
   });
-  for (const chunk of chunks.keys()) {
-    await extractor.extract(chunk, []);
-    await extractor.flush();
+  await timed(async () => {
+    for (let chunk = 0; chunk < pooledChunks; chunk++) {
+      await extractor.extract(chunk, []);
+      await extractor.flush();
+    }
+  });
+  for (const chunk of chunks.slice(pooledChunks)) {
+    store.write(
+      pooled.level,
+      chunk.map((ref) => [ref, rowOf(ref).subarray(0, pooled.level.rowBytes)]),
+    );
+    await store.flush();
   }
+  return (pooledChunks * size) / refs.length;
 }

@@ -2,6 +2,7 @@
 // its rows are usually still in memory. Reading a large job's features again would take longer than the review may.
 
 import { groupBy } from '@thaw/common/data/group-by.ts';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { fromFloat16 } from '@thaw/common/tensors/half-precision.ts';
 import type { FeatureStore } from '../cache/feature-store.ts';
 import { type Level, refKey, type SampleRef } from '../cache/level.ts';
@@ -36,11 +37,14 @@ export async function poolingExtractor(
     reviewed[chunk]?.filter((ref) => store.isSharable(level, ref) && store.tierOf(sourceOf(ref), ref) !== null) ?? [];
 
   const poolRows = async (source: Level, refs: SampleRef[]): Promise<void> => {
+    const features = new Float32Array(source.rowBytes / (source.isHalf ? 2 : 4));
     while (refs.length > 0) {
       const batch = refs.splice(0, Math.ceil(readBytesMax / source.rowBytes));
       for (const [i, row] of (await wait(store.read(source, batch), 'cache')).entries()) {
         if (!row || row === 'bad') continue;
-        const vector = pool(source.isHalf ? fromFloat16(row) : new Float32Array(new Uint8Array(row).buffer));
+        if (source.isHalf) fromFloat16(row, features);
+        else viewBytes(features).set(row);
+        const vector = pool(features);
         if (vector) store.write(level, [[batch[i] as SampleRef, vector]]);
       }
     }
