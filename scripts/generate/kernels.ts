@@ -11,6 +11,7 @@ const kernels = [
   ['services/trainer/collective/core', 'vector-kernels', 'vectorKernelsBase64'],
   ['services/trainer/train/state', 'update-kernels', 'updateKernelsBase64'],
   ['services/trainer/model', 'dropout-kernels', 'dropoutKernelsBase64'],
+  ['services/trainer/label-review', 'half-kernel', 'halfKernelBase64'],
 ] as const;
 
 /** Folders that contain only generated kernels. */

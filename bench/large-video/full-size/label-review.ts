@@ -11,7 +11,6 @@ import { keyedStream } from '@thaw/common/random/stream.ts';
 import { toFloat16 } from '@thaw/common/tensors/half-precision.ts';
 import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
 import { writeLabelReview } from '@thaw/coordinator/output/label-review/write-review.ts';
-import { poolClip, pooledWidth } from '@thaw/graph/head-search/clip-pooling.ts';
 import { reviewedSamples } from '@thaw/tasks/probes/label-review/label-scores.ts';
 import type { Level, SampleRef } from '@thaw/trainer/cache/level.ts';
 import { pooledRows, reviewedView } from '@thaw/trainer/label-review/pooled-level.ts';
@@ -34,8 +33,7 @@ const pooledChunks = 25;
 const shape = [12, 2, 2, 1024];
 const floats = shape.reduce((product, length) => product * length);
 const source: Level = { key: 'a'.repeat(64), name: 'features', rowBytes: 2 * floats, isHalf: true };
-const pooling = { width: pooledWidth(shape, 'motion'), pool: (row: Float32Array) => poolClip(row, shape, 'motion') };
-const pooled = { ...pooledRows('b'.repeat(64), pooling), sourceOf: () => source };
+const pooled = { ...pooledRows('b'.repeat(64), { shape, pooling: 'motion', isHalf: true }), sourceOf: () => source };
 const wait = <T>(work: Promise<T>): Promise<T> => work;
 
 export function benchLabelReview({ sizes = [40, 400] }: BenchmarkOptions, print: Print): Promise<LabelReviewResult[]> {

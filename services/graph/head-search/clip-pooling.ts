@@ -32,7 +32,7 @@ export function poolingsFor(shape: readonly number[]): ClipPooling[] {
 }
 
 /** The number of equal parts into which a pooling divides each axis. */
-function cellsOf([frames = 1, height = 1, width = 1, channels = 1]: readonly number[], pooling: ClipPooling) {
+export function cellsOf([frames = 1, height = 1, width = 1, channels = 1]: readonly number[], pooling: ClipPooling) {
   const stepsMax = pooling === 'mean' ? 1 : Math.min(orderedStepsMax, Math.floor(standardizedFeaturesMax / channels));
   const steps = equalParts(frames, stepsMax);
   const side = pooling === 'motion' && 4 * (steps - 1) * channels <= motionFeaturesMax ? 2 : 1;
@@ -80,20 +80,28 @@ export function poolClip(features: Float32Array, shape: readonly number[], pooli
   return differences;
 }
 
-/** Returns `features` itself if each cell has one position. */
-function cellMeans(
-  features: Float32Array,
-  [frames = 1, height = 1, width = 1, channels = 1]: readonly number[],
-  { steps, rows, columns }: ReturnType<typeof cellsOf>,
-): Float32Array {
-  const length = steps * rows * columns * channels;
-  if (length === features.length) return features;
-  const sums = new Float64Array(length);
+type Cells = ReturnType<typeof cellsOf>;
+
+/** Returns the number of the cell that a position of the features belongs to. */
+export function cellAt(
+  position: number,
+  [frames = 1, height = 1, width = 1]: readonly number[],
+  { steps, rows, columns }: Cells,
+): number {
   const partOf = (index: number, size: number, parts: number): number =>
     Math.floor(((Math.floor(index) % size) * parts) / size);
+  const step = partOf(position / (height * width), frames, steps);
+  return (step * rows + partOf(position / width, height, rows)) * columns + partOf(position, width, columns);
+}
+
+/** Returns `features` itself if each cell has one position. */
+function cellMeans(features: Float32Array, shape: readonly number[], cells: Cells): Float32Array {
+  const [frames = 1, height = 1, width = 1, channels = 1] = shape;
+  const length = cells.steps * cells.rows * cells.columns * channels;
+  if (length === features.length) return features;
+  const sums = new Float64Array(length);
   for (let position = 0; position < frames * height * width; position++) {
-    const step = partOf(position / (height * width), frames, steps);
-    const cell = (step * rows + partOf(position / width, height, rows)) * columns + partOf(position, width, columns);
+    const cell = cellAt(position, shape, cells);
     const end = (cell + 1) * channels;
     for (let at = cell * channels, from = position * channels; at < end; at++, from++)
       sums[at] = (sums[at] as number) + (features[from] as number);

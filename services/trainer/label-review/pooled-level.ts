@@ -4,10 +4,11 @@
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { keyedStream, permutation } from '@thaw/common/random/stream.ts';
-import { float16Max, toFloat16 } from '@thaw/common/tensors/half-precision.ts';
-import { type ClipProbe, clipProbeOf } from '@thaw/graph/head-search/clip-pooling.ts';
+import { float16Max, fromFloat16, toFloat16 } from '@thaw/common/tensors/half-precision.ts';
+import { type ClipPooling, poolClip, pooledWidth } from '@thaw/graph/head-search/clip-pooling.ts';
 import { hasPretrainedPrefix, prefixComputes, type StageCut } from '@thaw/graph/stages/feature-levels.ts';
 import { stageGraph } from '@thaw/graph/stages/stage-parts.ts';
+import { precisionOf } from '@thaw/graph/stored-features.ts';
 import { framingsOf } from '@thaw/tasks/modalities/test-views.ts';
 import type { ReviewedSample } from '@thaw/tasks/probes/label-review/label-scores.ts';
 import { labelRulesOf } from '@thaw/tasks/tasks.ts';
@@ -15,13 +16,14 @@ import { framedRef, type Level, type SampleRef } from '../cache/level.ts';
 import { type PrefixKeyInputs, prefixKey, weightDigests } from '../cache/prefix-key.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
 import { firstView } from '../train/stage/train-refs.ts';
+import { halfPooling } from './half-pooling.ts';
 
 export interface PooledFeatures {
   readonly level: Level;
   /** The key of the first stage's features. */
   readonly sourceKey: string;
-  /** Returns a row of `level`. A row that would not be finite is null. */
-  pool(features: Float32Array): Uint8Array | null;
+  /** Turns a row of features into one of `level`. A row that would not be finite is null. */
+  pool(row: Uint8Array): Uint8Array | null;
   /** The level with a sample's features. Absent if the current stage reads other features than the first one. */
   readonly sourceOf?: (ref: SampleRef) => Level;
 }
@@ -46,29 +48,43 @@ export function pooledLevel(
   const graph = stageGraph(whole, stage);
   const [features, ...others] = graph.layers.filter(({ path }) => partition.boundary.includes(path));
   if (!features || others.length > 0) return null;
-  const channels = features.outputShape.at(-1) as number;
-  const clipProbe = clipProbeOf(job.model.head, graph);
-  const width = clipProbe?.width ?? channels;
   const pooling = job.model.head.find((layer) => layer.kind === 'clipPooling')?.pooling ?? 'mean';
   const sourceKey = prefixKey({ ...facts, graph }, partition, weightDigests(source));
   const key = digestOfJson({ sourceKey, pooling, pooledWidthMax }).slice(-64);
-  const pool = clipProbe?.pool ?? ((row: Float32Array) => meanOverPositions(row, channels));
-  return { ...pooledRows(key, { width, pool }), sourceKey };
+  const isHalf = precisionOf(graph, partition) === 'float16';
+  return { ...pooledRows(key, { shape: features.outputShape, pooling, isHalf }), sourceKey };
+}
+
+interface PooledSource {
+  /** Only a clip's features have four axes, and another pooling than the mean. */
+  readonly shape: readonly number[];
+  readonly pooling: ClipPooling;
+  readonly isHalf: boolean;
 }
 
 /** Returns the level for the vectors of a pooling, and the function that makes its rows. */
-export function pooledRows(
-  key: string,
-  { width, pool }: Pick<ClipProbe, 'width' | 'pool'>,
-): Omit<PooledFeatures, 'sourceKey'> {
-  const shorten = shortening(width);
+export function pooledRows(key: string, source: PooledSource): Omit<PooledFeatures, 'sourceKey'> {
+  const { shape, pooling } = source;
+  const width = shape.length === 4 ? pooledWidth(shape, pooling) : (shape.at(-1) as number);
+  const [pool, shorten] = [poolingOf(source), shortening(width)];
   return {
     level: { key, name: 'pooled features', rowBytes: 2 * Math.min(width, pooledWidthMax) },
-    pool(features) {
-      const vector = shorten(pool(features));
+    pool(row) {
+      const vector = shorten(pool(row));
       for (const value of vector) if (!(Math.abs(value) <= float16Max)) return null;
       return viewBytes(toFloat16(vector));
     },
+  };
+}
+
+function poolingOf({ shape, pooling, isHalf }: PooledSource): (row: Uint8Array) => Float32Array {
+  if (isHalf && shape.length === 4) return halfPooling(shape, pooling);
+  return (row) => {
+    // The copy is aligned.
+    const features = isHalf ? fromFloat16(row) : new Float32Array(new Uint8Array(row).buffer);
+    return shape.length === 4
+      ? poolClip(features, shape, pooling)
+      : meanOverPositions(features, shape.at(-1) as number);
   };
 }
 

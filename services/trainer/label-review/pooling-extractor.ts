@@ -2,8 +2,6 @@
 // its rows are usually still in memory. Reading a large job's features again would take longer than the review may.
 
 import { groupBy } from '@thaw/common/data/group-by.ts';
-import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import { fromFloat16 } from '@thaw/common/tensors/half-precision.ts';
 import type { FeatureStore } from '../cache/feature-store.ts';
 import { type Level, refKey, type SampleRef } from '../cache/level.ts';
 import type { PrintWork } from '../duplicates/sample-prints.ts';
@@ -37,14 +35,11 @@ export async function poolingExtractor(
     reviewed[chunk]?.filter((ref) => store.isSharable(level, ref) && store.tierOf(sourceOf(ref), ref) !== null) ?? [];
 
   const poolRows = async (source: Level, refs: SampleRef[]): Promise<void> => {
-    const features = new Float32Array(source.rowBytes / (source.isHalf ? 2 : 4));
     while (refs.length > 0) {
       const batch = refs.splice(0, Math.ceil(readBytesMax / source.rowBytes));
       for (const [i, row] of (await wait(store.read(source, batch), 'cache')).entries()) {
         if (!row || row === 'bad') continue;
-        if (source.isHalf) fromFloat16(row, features);
-        else viewBytes(features).set(row);
-        const vector = pool(features);
+        const vector = pool(row);
         if (vector) store.write(level, [[batch[i] as SampleRef, vector]]);
       }
     }

@@ -22,7 +22,10 @@ const chunks = [refs.slice(0, 30), refs.slice(30)];
 /** Wider than a pooled row. */
 const width = 1500;
 const source: Level = { key: 'a'.repeat(64), name: 'features', rowBytes: 4 * width };
-const pooled = { ...pooledRows('b'.repeat(64), { width, pool: (row) => row }), sourceOf: () => source };
+const pooled = {
+  ...pooledRows('b'.repeat(64), { shape: [width], pooling: 'mean', isHalf: false }),
+  sourceOf: () => source,
+};
 const wait = <T>(work: Promise<T>): Promise<T> => work;
 
 /** The last sample of each split looks like the other class. */
