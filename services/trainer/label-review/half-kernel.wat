@@ -1,4 +1,4 @@
-;; Sums float16 features in float32, some ten times as fast as JavaScript.
+;; Sums float16 features in float32, four at a time.
 
 (module
   (memory (export "memory") 0)
