@@ -221,7 +221,9 @@ async function reported(cwd: string, out: string) {
 
 /** Counts the entries that another process would find in all pack files of a cache folder. */
 async function completeEntries(cache: string): Promise<number> {
-  const packs = (await packsBelow(path.join(cache, 'features'))).filter(({ level }) => level.name !== 'fingerprints');
+  const packs = (await packsBelow(path.join(cache, 'features'))).filter(
+    ({ level }) => !['fingerprints', 'pooled features'].includes(level.name),
+  );
   return packs.reduce((sum, { rows }) => sum + rows.size, 0);
 }
 

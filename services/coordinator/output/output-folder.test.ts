@@ -76,7 +76,8 @@ it('overwriting a run deletes its result files, but keeps its model until the ne
   for (const file of [kept.report, kept.graph, kept.labels]) assert.equal(await readFile(file, 'utf8'), 'old');
   await writeJobMarker(out, { ...claim, pid: null, state: 'Succeeded' });
   const left = await readdir(out, { recursive: true });
-  assert.deepEqual(left.sort(), ['.thaw', '.thaw/blobs', '.thaw/job.json']);
+  // The review table does not have the contents that Thaw wrote, so it is the user's.
+  assert.deepEqual(left.sort(), ['.thaw', '.thaw/blobs', '.thaw/job.json', 'label-review.csv']);
 });
 
 it("a user's own previous-model folder survives a successful run and --overwrite", async () => {
