@@ -81,7 +81,8 @@ it('a LoRA stage without a gain caches only copies, and leaves the model of the 
     [3, { toEpoch: staged.stages[0]?.best.epoch }, 48],
   );
   // The search has stored its 40 clips at both depths, and the same clips have copies. All but the test clips have fingerprints.
-  assert.equal(await cachedRows(), 48 + 40 + 40 + 40);
+  // All clips have pooled features.
+  assert.equal(await cachedRows(), 48 + 40 + 40 + 40 + 48);
   const shorter = await run('shorter', 'output.metric=accuracy', 'epochs=2');
   assert.deepEqual(
     [shorter.stepsReused, shorter.stages[1]?.epochs, shorter.head, shorter.weightsDigest],
