@@ -2,7 +2,6 @@
 // its rows are usually still in memory. Reading a large job's features again would take longer than the review may.
 
 import { groupBy } from '@thaw/common/data/group-by.ts';
-import { fromFloat16 } from '@thaw/common/tensors/half-precision.ts';
 import type { FeatureStore } from '../cache/feature-store.ts';
 import { type Level, refKey, type SampleRef } from '../cache/level.ts';
 import type { PrintWork } from '../duplicates/sample-prints.ts';
@@ -40,7 +39,7 @@ export async function poolingExtractor(
       const batch = refs.splice(0, Math.ceil(readBytesMax / source.rowBytes));
       for (const [i, row] of (await wait(store.read(source, batch), 'cache')).entries()) {
         if (!row || row === 'bad') continue;
-        const vector = pool(source.isHalf ? fromFloat16(row) : new Float32Array(new Uint8Array(row).buffer));
+        const vector = pool(row);
         if (vector) store.write(level, [[batch[i] as SampleRef, vector]]);
       }
     }
