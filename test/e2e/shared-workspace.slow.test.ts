@@ -10,6 +10,7 @@ import { featureFolder } from '@thaw/common/features/pack-store.ts';
 import { claimFolder } from '@thaw/coordinator/workspace/claims.ts';
 import type { HostedJob } from '../../bench/large-video/hosts.ts';
 import { type Disturbance, emptyWorkspace, type RunOptions, runJob } from '../../bench/large-video/scenarios.ts';
+import { reportIn } from '../support/determinism.ts';
 import { writeClipModel } from '../support/fixtures/clip-models.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
@@ -57,7 +58,7 @@ it('two jobs that do not fit together download each video once', {
       await options.whilePreprocessing?.(job, bucket);
       await job.until(({ preprocessing }) => preprocessing?.podsWanted === 0);
     };
-    const { measured } = await runJob(setup, {
+    const { measured, out } = await runJob(setup, {
       replicas: 1,
       workspace,
       fields,
@@ -65,7 +66,9 @@ it('two jobs that do not fit together download each video once', {
       ...options,
       whilePreprocessing,
     });
-    return measured.downloadsPerClip - inspected / clips;
+    // The report downloads each suspicious clip for its thumbnail.
+    const shown = (await reportIn(out)).labelReview?.listed.length ?? 0;
+    return measured.downloadsPerClip - (inspected + shown) / clips;
   };
   const claims = () => claimFolder(workspace).read();
 
