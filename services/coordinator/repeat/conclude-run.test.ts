@@ -53,6 +53,15 @@ it("cleanup deletes a recurring job's old runs, but never a served or running on
   ]);
 });
 
+it('cleanup keeps an old run whose label review the user has corrected', async (context) => {
+  const folder = await temporaryFolder(context);
+  const runs = await Promise.all([1, 2, 3, 4, 5].map((day) => writeRun(path.join(folder, runOf(day)))));
+  await writeFile(resultFiles(runs[0] as string).labelReview, 'path,label\n');
+  await concludeRun(runs[4] as string, { job: nightly.job, hasSucceeded: false, log });
+  const left = await readdir(folder);
+  assert.deepEqual([left.includes(runOf(1)), left.includes(runOf(2))], [true, false]);
+});
+
 it('concludeRun does nothing for a folder that is not named like a recurring run', async (context) => {
   const folder = await temporaryFolder(context);
   await concludeRun(await writeRun(path.join(folder, 'mine')), { job: nightly.job, hasSucceeded: true, log });

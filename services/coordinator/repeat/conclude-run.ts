@@ -8,6 +8,7 @@ import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { jobOfRun, runsToRemove } from '@thaw/job/run-names.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readReport } from '@thaw/results/run-files.ts';
+import { correctedTables } from '../output/label-review/table-files.ts';
 import { isRunAlive, readJobMarker } from '../output/output-folder.ts';
 import { readSavedJob } from '../output/saved-job.ts';
 import { servedRun, serveRun } from './served-link.ts';
@@ -49,8 +50,8 @@ async function removeOldRuns(link: string, keep: number, currentRunFolder: strin
   for (const run of runsToRemove(await runsOf(link), keep, await servedRun(link))) {
     const runFolder = path.join(folder, run);
     const mark = await readJobMarker(resultFiles(runFolder).jobMark);
-    if (runFolder !== currentRunFolder && !(mark && isRunAlive(mark)))
-      await rename(runFolder, `${runFolder}${removedSuffix}`);
+    if (runFolder === currentRunFolder || (mark && isRunAlive(mark))) continue;
+    if ((await correctedTables(runFolder)).length === 0) await rename(runFolder, `${runFolder}${removedSuffix}`);
   }
   for (const name of await readdir(folder)) {
     const isRemoved =
