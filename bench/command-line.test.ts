@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { repositoryRoot } from '../services/setup/locations.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
 import { textFiles } from '../test/tidy/text-files.ts';
 import { benchmarks } from './catalog.ts';
 import { parseCommand } from './command-line.ts';

@@ -2,13 +2,13 @@
 
 import { execFileSync } from 'node:child_process';
 import path from 'node:path';
-import { repositoryRoot } from '../services/setup/locations.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
 
 /** A test that imports this file starts complete runs, so every change affects it. */
 const startsRuns = 'test/support/thaw-process.ts';
 /** A test that imports the file (key) starts a process whose sources are in the folders (value). */
 const starts = {
-  'services/inference/process/inference-process.ts': ['services/trainer/', 'services/inference/process/'],
+  'packages/inference/process/inference-process.ts': ['services/trainer/', 'packages/inference/process/'],
 };
 
 /**

@@ -31,12 +31,12 @@ test('a source change selects the fast tests that import the changed file, direc
 
 test('a change to trainer code selects the tests that spawn a trainer process', () => {
   const outputs = {
-    'asks.mjs': output('asks.test.ts', ['asks.test.ts', 'services/inference/process/inference-process.ts']),
+    'asks.mjs': output('asks.test.ts', ['asks.test.ts', 'packages/inference/process/inference-process.ts']),
     'other.mjs': output('other.test.ts', ['other.test.ts']),
   };
   const reach = (changed: string): number =>
     affectedTests(new Set([changed]), [{ in: 'asks.test.ts' }, { in: 'other.test.ts' }], { outputs }).reached.length;
   assert.equal(reach('services/trainer/engine/step.ts'), 1);
   assert.equal(reach('services/trainer/engine/step.test.ts'), 0);
-  assert.equal(reach('services/cli/main.ts'), 0);
+  assert.equal(reach('cli/main.ts'), 0);
 });

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build, stop } from 'esbuild';
-import { repositoryRoot } from '../services/setup/locations.mjs';
-import { leavePackagesOut } from '../services/setup/programs.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
+import { leavePackagesOut } from '../packages/setup/programs.mjs';
 
 /** A worker thread starts from the file that contains its code, so each needs an output file of its own. */
 const threads = ['test/support/collective-thread.ts'];

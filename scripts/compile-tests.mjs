@@ -4,8 +4,8 @@
 
 import { mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { repositoryRoot } from '../services/setup/locations.mjs';
-import { compiledPrograms } from '../services/setup/programs.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
+import { compiledPrograms } from '../packages/setup/programs.mjs';
 import { affectedTests, changedFiles } from './changed-tests.mjs';
 import { compileModules, compileStandalone } from './compile-modules.mjs';
 import { testProcesses } from './test-processes.mjs';

@@ -6,7 +6,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { build } from 'esbuild';
 import sharp from 'sharp';
-import { repositoryRoot } from '../services/setup/locations.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
 import { ask, firstScreen, readDashboard, withResults } from '../test/grafana/dashboard-data.ts';
 import { grafanaDataPackages } from '../test/grafana/panel-data.mjs';
 import { chromiumFile, withPage } from '../test/support/chromium.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isBuiltin } from 'node:module';
 import { test } from 'node:test';
 import { build, type Plugin } from 'esbuild';
-import { repositoryRoot } from '../services/setup/locations.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
 
 /** The npm packages that Node.js must load before it runs the script's first line. */
 async function staticPackagesOf(script: string): Promise<string[]> {

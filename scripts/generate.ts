@@ -10,7 +10,7 @@ import { internalsDashboard } from '../grafana/source/internals.ts';
 import { jobDashboard } from '../grafana/source/job.ts';
 import { dashboardText } from '../grafana/source/panels.ts';
 import { sweepDashboard } from '../grafana/source/sweep.ts';
-import { repositoryRoot } from '../services/setup/locations.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
 import { commandReference } from './generate/command-reference.ts';
 import { docTables } from './generate/doc-tables.ts';
 import { helmChart } from './generate/helm-chart.ts';

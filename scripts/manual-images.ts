@@ -8,8 +8,8 @@ import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { exampleScenes } from '@thaw/datasets/examples/scenes.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import sharp from 'sharp';
-import { repositoryRoot } from '../services/setup/locations.mjs';
-import { run } from '../services/setup/run.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
+import { run } from '../packages/setup/run.mjs';
 import { chromiumFile, withPage } from '../test/support/chromium.ts';
 
 const images = path.join(repositoryRoot, 'docs', 'images');

@@ -3,12 +3,12 @@
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { copyPrograms } from '../services/setup/copy-programs.mjs';
-import { repositoryRoot } from '../services/setup/locations.mjs';
-import { compiledPrograms } from '../services/setup/programs.mjs';
-import { packagesAreInstalled, rememberPackages, setUpCheckout } from '../services/setup/set-up.mjs';
+import { copyPrograms } from '../packages/setup/copy-programs.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
+import { compiledPrograms } from '../packages/setup/programs.mjs';
+import { packagesAreInstalled, rememberPackages, setUpCheckout } from '../packages/setup/set-up.mjs';
 
-const heedNohup = readFileSync(path.join(repositoryRoot, 'services', 'setup', 'heed-nohup.sh'), 'utf8');
+const heedNohup = readFileSync(path.join(repositoryRoot, 'packages', 'setup', 'heed-nohup.sh'), 'utf8');
 /**
  * A polyglot file: the shell part runs Node on the same file, and Node sees that part as a comment. The JavaScript is
  * simple enough for old Node versions to reach the version check.

@@ -1,11 +1,11 @@
-// Bundles the type declarations of the public API (services/api and everything it refers to) into one file.
+// Bundles the type declarations of the public API (packages/api and everything it refers to) into one file.
 
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { repositoryRoot } from '../services/setup/locations.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
 
-const entry = 'services/api/index.d.ts';
+const entry = 'packages/api/index.d.ts';
 const packages = /^@thaw\/(proto)\/|^@thaw\/(\w+)\//;
 
 /** Built-in types. Every capitalized identifier that no file declares must be one of them. */
@@ -23,10 +23,10 @@ export function publicTypes() {
     // If resolved through node_modules, these packages would count as external and get no declarations.
     const paths = {
       '@thaw/proto/*': [path.join(repositoryRoot, 'proto', '*')],
-      '@thaw/*': [path.join(repositoryRoot, 'services', '*')],
+      '@thaw/*': [path.join(repositoryRoot, 'packages', '*')],
     };
     const where = { paths, rootDir: repositoryRoot, outDir: path.join(folder, 'out') };
-    const files = [path.join(repositoryRoot, 'services/api/index.ts')];
+    const files = [path.join(repositoryRoot, 'packages/api/index.ts')];
     const settings = { extends: '../../tsconfig.json', include: [], files };
     writeFileSync(config, JSON.stringify({ ...settings, compilerOptions: { ...compilerOptions, ...where } }));
     const tsc = path.join(repositoryRoot, 'node_modules', '.bin', 'tsc');
@@ -96,7 +96,7 @@ function declarationsOf(root, file) {
 }
 
 function resolved(from, specifier) {
-  const own = specifier.replace(packages, (_, proto, service) => (proto ? 'proto/' : `services/${service}/`));
+  const own = specifier.replace(packages, (_, proto, name) => (proto ? 'proto/' : `packages/${name}/`));
   const file = specifier.startsWith('.') ? path.posix.join(path.posix.dirname(from), specifier) : own;
   return file.replace(/\.ts$/, '.d.ts').replace(/\.mjs$/, '.d.mts');
 }

@@ -15,7 +15,7 @@ const suite = (name, load) => ofNode(name, () => {
 });`;
 
 /** Folders that take as long as the rest of their package. Separate processes stay far below the hang timeout. */
-const heavyFolders = ['services/cli/commands', 'services/trainer/engine'];
+const heavyFolders = ['cli/commands', 'services/trainer/engine'];
 
 /**
  * Tests under `test/` start programs and load engines, so each file gets its own process. Unit tests share one process
@@ -28,7 +28,8 @@ export function testProcesses(tests) {
   const processes = new Map();
   for (const { in: source } of tests) {
     const folder = heavyFolders.find((heavy) => source.startsWith(`${heavy}/`));
-    const shared = source.startsWith('test/') ? source : (folder ?? source.split('/').slice(0, 2).join('/'));
+    const own = source.startsWith('cli/') ? 'cli' : source.split('/').slice(0, 2).join('/');
+    const shared = source.startsWith('test/') ? source : (folder ?? own);
     const suites = processes.get(shared) ?? [preamble];
     suites.push(`suite('${source}', () => import('../../../${source}'));`);
     processes.set(shared, suites);

@@ -35,7 +35,7 @@ export AWS_EC2_METADATA_DISABLED
 # Only setup and this download need extra CA certificates, which would slow the start of every test process. Even opening
 # cached models takes seconds, so the download runs only when the list of models changes.
 # The stamp file is in the same cache as the models, so `thaw cache gc --all` removes it with them.
-cache=$(node -e 'import("./services/setup/cache-folder.mjs").then((found) => console.log(found.cacheDirectory(process.env)))')
+cache=$(node -e 'import("./packages/setup/cache-folder.mjs").then((found) => console.log(found.cacheDirectory(process.env)))')
 fetched=$cache/compiled/test-models
 if [ -z "$(find "$fetched" -newer test/parity/hub.golden.json 2>/dev/null)" ]; then
   if node --import tsx scripts/fetch-hub-models.ts; then mkdir -p "$cache/compiled" && touch "$fetched"; fi
@@ -61,7 +61,7 @@ run() {
 }
 
 # shellcheck disable=SC2086
-found=$(find ${paths:-bench proto services scripts test} -name node_modules -prune -o -name '*.test.ts' -print | sort)
+found=$(find ${paths:-bench cli packages proto scripts services test} -name node_modules -prune -o -name '*.test.ts' -print | sort)
 if [ -z "$found" ]; then
   echo "npm test: found no test there" >&2
   exit 1

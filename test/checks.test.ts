@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { repositoryRoot } from '../services/setup/locations.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
 import { compiledScript } from './support/compiled-script.ts';
 
 /** The tools are run from here, never from PATH. */

@@ -4,9 +4,10 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
-import { repositoryRoot } from '../services/setup/locations.mjs';
+import { repositoryRoot } from '../packages/setup/locations.mjs';
 import { brokenLinks, misnumbered, variablesInCode, variablesInDocs } from './tidy/documented.ts';
 import { circularFolders, circularImports } from './tidy/import-cycles.ts';
+import { isProduct, packageOf } from './tidy/packages.ts';
 import { parseRepository, parseTexts, type Source } from './tidy/parse-sources.ts';
 import { releaseNames } from './tidy/release-names.ts';
 import { changesSinceRelease, lastRelease } from './tidy/release-rules.ts';
@@ -40,11 +41,11 @@ const rules: readonly Rule[] = [
     check: upwardImports,
     broken: {
       'proto/a.ts': "import '@thaw/common/b.ts';",
-      'services/common/a.ts': "import type { A } from '@thaw/trainer/b.ts';",
-      'services/common/a.test.ts': "import '@thaw/trainer/b.ts';",
-      'services/cli/a.ts': "import '@thaw/trainer/b.ts';",
+      'packages/common/a.ts': "import type { A } from '@thaw/trainer/b.ts';",
+      'packages/common/a.test.ts': "import '@thaw/trainer/b.ts';",
+      'cli/a.ts': "import '@thaw/trainer/b.ts';",
     },
-    expected: /^proto\/a\.ts:1: proto imports common\nservices\/common\/a\.ts:1: common imports trainer$/,
+    expected: /^proto\/a\.ts:1: proto imports common\npackages\/common\/a\.ts:1: common imports trainer$/,
   },
   {
     name: 'there are no import cycles',
@@ -61,22 +62,22 @@ const rules: readonly Rule[] = [
     name: 'the folders of common form no cycle',
     check: circularFolders,
     broken: {
-      'services/common/a/one.ts': "import '../b/one.ts';",
-      'services/common/b/two.ts': "import type { A } from '../a/two.ts';",
+      'packages/common/a/one.ts': "import '../b/one.ts';",
+      'packages/common/b/two.ts': "import type { A } from '../a/two.ts';",
     },
     expected: /^a → b → a$/,
   },
   {
     name: 'only the migration names earlier releases',
     check: releaseNames,
-    broken: { 'services/cli/a.ts': "// Absent in 0.6.0.\n'0.0.0.0';", 'services/results/migration/a.ts': '// 0.6.0' },
-    expected: /^services\/cli\/a\.ts:1: "0\.6\.0" belongs in services\/results\/migration$/,
+    broken: { 'cli/a.ts': "// Absent in 0.6.0.\n'0.0.0.0';", 'packages/results/migration/a.ts': '// 0.6.0' },
+    expected: /^cli\/a\.ts:1: "0\.6\.0" belongs in packages\/results\/migration$/,
   },
   {
     name: 'only objectives compare label kinds',
     check: labelComparisons,
-    broken: { 'services/cli/a.ts': "labels === 'tags';", 'services/tasks/objectives/a.ts': "labels === 'tags';" },
-    expected: /^services\/cli\/a\.ts:1: use labelRules\(\)$/,
+    broken: { 'cli/a.ts': "labels === 'tags';", 'packages/tasks/objectives/a.ts': "labels === 'tags';" },
+    expected: /^cli\/a\.ts:1: use labelRules\(\)$/,
   },
   {
     name: 'core/ modules import only other core/ modules, the shared packages and types',
@@ -115,10 +116,10 @@ const rules: readonly Rule[] = [
     name: 'commands do not write directly to stdout or stderr',
     check: rawOutput,
     broken: {
-      'services/cli/commands/a.ts': "world.stdout.write('');\nstderr.write('');\nfile.write('');",
-      'services/cli/view/b.ts': "stdout.write('');",
+      'cli/commands/a.ts': "world.stdout.write('');\nstderr.write('');\nfile.write('');",
+      'cli/view/b.ts': "stdout.write('');",
     },
-    expected: /^services\/cli\/commands\/a\.ts:1: writes.*\nservices\/cli\/commands\/a\.ts:2: writes[^\n]*$/,
+    expected: /^cli\/commands\/a\.ts:1: writes.*\ncli\/commands\/a\.ts:2: writes[^\n]*$/,
   },
   {
     name: 'every source file is reachable from an entry point',
@@ -126,7 +127,7 @@ const rules: readonly Rule[] = [
     broken: {
       'services/x/main.ts': "import './a.ts'; start('./thread.ts');",
       'services/x/a.ts': "import '@thaw/common/b.ts';",
-      'services/common/b.ts': 'export {};',
+      'packages/common/b.ts': 'export {};',
       'services/x/thread.ts': 'export {};',
       'services/x/dead.ts': "import './deader.ts';",
       'services/x/deader.ts': "import './dead.ts';",
@@ -185,8 +186,8 @@ test('the architecture overview shows every package in its layer', async () => {
     diagram.split('\n').map((line) => line.trim().split(/\s+/)),
     layers.toReversed(),
   );
-  const packages = new Set(files.flatMap(({ name }) => /^services\/([^/]+)\//.exec(name)?.[1] ?? []));
-  assert.deepEqual(layers.flat().sort(), ['proto', ...packages].sort());
+  const packages = new Set(files.flatMap(({ name }) => (isProduct(name) ? packageOf(name) : [])));
+  assert.deepEqual(layers.flat().sort(), [...packages].sort());
 });
 
 test('ADR numbers are unique', () => {

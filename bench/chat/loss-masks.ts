@@ -12,7 +12,7 @@ import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import type { Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { type EncodedConversation, encodeConversation } from '@thaw/tasks/modalities/texts/encode-conversation.ts';
 import { openChatTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
-import { cacheDirectory, repositoryRoot } from '../../services/setup/locations.mjs';
+import { cacheDirectory, repositoryRoot } from '../../packages/setup/locations.mjs';
 import { trlPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, type Print, reportFailure } from '../harness/benchmark.ts';
 import { requirePython } from '../harness/peer.ts';

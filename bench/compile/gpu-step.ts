@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { listGpus } from '../../services/setup/gpus.mjs';
+import { listGpus } from '../../packages/setup/gpus.mjs';
 import { largeVideoWorkload } from '../../test/gpu/full-size.ts';
 import { writeWorkload } from '../../test/gpu/workloads.ts';
 import { peftPython } from '../../test/support/torch.ts';

@@ -11,7 +11,7 @@ import { batchOfProbe, probeSamples } from '@thaw/trainer/train/probe/probe.ts';
 import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
 import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
 import { stageModel } from '@thaw/trainer/train/stage/stage-model.ts';
-import { cacheDirectory } from '../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../packages/setup/locations.mjs';
 
 export async function prepareFolder(folder: string, set: readonly string[] = []): Promise<PreparedJob> {
   const jobText = await readFile(path.join(folder, 'job.yaml'), 'utf8');

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { parse, stringify } from 'yaml';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { type StepLog, stepLog } from '../../test/support/step-log.ts';
 import { eventsOf, killAll, startThaw, type ThawProcess, until } from '../../test/support/thaw-process.ts';
 

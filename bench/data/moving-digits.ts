@@ -13,7 +13,7 @@ import { keyedStream, type RandomStream } from '@thaw/common/random/stream.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import pMap from 'p-map';
 import sharp from 'sharp';
-import { cacheDirectory } from '../../services/setup/cache-folder.mjs';
+import { cacheDirectory } from '../../packages/setup/cache-folder.mjs';
 
 const [side, frames, glyphSide, tileSide] = [48, 8, 28, 4];
 const encodingOptions =

@@ -2,8 +2,8 @@
 
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { compileModules } from '../../scripts/compile-modules.mjs';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
 
 /** Returns the entry file. Its worker threads start from a file next to it. */
 export async function compileProgram(source: URL): Promise<string> {

@@ -6,7 +6,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import packageFile from '../../package.json' with { type: 'json' };
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import type { BenchmarkOptions } from './benchmark.ts';
 
 interface Machine {

@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Report } from '@thaw/results/report.ts';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { reportIn } from '../../test/support/determinism.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import { type Ended, runThaw, type ThawOptions } from '../../test/support/thaw-process.ts';

@@ -13,7 +13,7 @@ import { exampleEmoji } from '@thaw/datasets/examples/emoji.ts';
 import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import { openEmbeddingSet } from '@thaw/inference/embeddings/embedding-files.ts';
 import { writeEmbeddings } from '@thaw/inference/embeddings/testing/stored-embeddings.ts';
-import { cacheDirectory } from '../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../packages/setup/locations.mjs';
 import { hubFolder } from '../../test/support/hub-logits.ts';
 import { ownCache } from '../../test/support/own-cache.ts';
 import type { Python } from '../../test/support/python.ts';

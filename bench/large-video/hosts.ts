@@ -17,7 +17,7 @@ import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
 import { loaderEnvironment } from '@thaw/tasks/modalities/loader-layout.ts';
-import { cachedFfmpeg } from '../../services/setup/locations.mjs';
+import { cachedFfmpeg } from '../../packages/setup/locations.mjs';
 import { nullGpu } from '../../test/gpu/null-gpu.ts';
 import { compiledProgram } from '../../test/support/compiled-program.ts';
 import { freePorts } from '../../test/support/free-ports.ts';

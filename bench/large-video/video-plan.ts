@@ -7,7 +7,7 @@ import { type GpuJobTime, gpuJobTime } from '@thaw/plan/gpu-job-time.ts';
 import { sampleWork } from '@thaw/plan/gpu-pass-time.ts';
 import { defaultHardware } from '@thaw/plan/gpu-step-time.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
-import { cacheDirectory } from '../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../packages/setup/locations.mjs';
 import { inFolder } from '../harness/benchmark.ts';
 import { readResults } from '../harness/result-file.ts';
 import type { CopiesResult } from '../video/copies.ts';

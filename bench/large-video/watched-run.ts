@@ -4,7 +4,7 @@
 import { mkdtemp } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { ask, firstScreen, type Look, mappedText, readDashboard } from '../../test/grafana/dashboard-data.ts';
 import { freePorts } from '../../test/support/free-ports.ts';
 import { type Prometheus, runPrometheus } from '../../test/support/prometheus.ts';

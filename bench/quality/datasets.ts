@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { cacheDirectory } from '../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../packages/setup/locations.mjs';
 import type { Python } from '../../test/support/python.ts';
 import { UsageError } from '../harness/benchmark.ts';
 import { runPeer } from '../harness/peer.ts';

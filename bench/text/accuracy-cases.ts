@@ -8,7 +8,7 @@ import { chooseDefinitions, readDefinitions } from '@thaw/datasets/examples/defi
 import { taggedDefinitions } from '@thaw/datasets/examples/names.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { definitionsPackage } from '@thaw/fetching/packages/package-pins.ts';
-import { cacheDirectory } from '../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../packages/setup/locations.mjs';
 
 interface Recipe {
   readonly tokens: number;

@@ -11,7 +11,7 @@ import { exampleCameraFilms } from '@thaw/datasets/examples/camera-films.ts';
 import { modelOutput } from '@thaw/graph/model-output.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { actionFormerPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, type Print, UsageError } from '../harness/benchmark.ts';
 import { requirePython, runScript } from '../harness/peer.ts';

@@ -16,7 +16,7 @@ import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-boar
 import { openJobLoader } from '@thaw/trainer/train/stage/load-job-model.ts';
 import { stageInput } from '@thaw/trainer/train/stage/stage-input.ts';
 import pMap from 'p-map';
-import { cacheDirectory } from '../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../packages/setup/locations.mjs';
 import { type BenchmarkOptions, inFolder, type Print, UsageError } from '../harness/benchmark.ts';
 import { spreadOf } from '../harness/statistics.ts';
 import { cpuSeconds } from './cpu-seconds.ts';

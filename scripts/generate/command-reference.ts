@@ -4,7 +4,7 @@ import { allCommands } from '@thaw/cli/program/all-commands.ts';
 import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
 import type { Command, Option } from 'commander';
 
-const intro = `<!-- Generated from services/cli/commands by \`npm run generate\`. Do not edit. -->
+const intro = `<!-- Generated from cli/commands by \`npm run generate\`. Do not edit. -->
 
 # Command reference
 

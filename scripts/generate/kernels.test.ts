@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { kernelModules } from './kernels.ts';
 import { staleFiles } from './stale-files.ts';
 

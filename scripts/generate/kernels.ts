@@ -6,8 +6,8 @@ import wabt from 'wabt';
 
 /** Each module's folder, file name and export name. */
 const kernels = [
-  ['services/common/wire/frames', 'checksum-kernel', 'checksumKernelBase64'],
-  ['services/tasks/probes', 'matmul-kernel', 'matmulKernelBase64'],
+  ['packages/common/wire/frames', 'checksum-kernel', 'checksumKernelBase64'],
+  ['packages/tasks/probes', 'matmul-kernel', 'matmulKernelBase64'],
   ['services/trainer/collective/core', 'vector-kernels', 'vectorKernelsBase64'],
   ['services/trainer/train/state', 'update-kernels', 'updateKernelsBase64'],
   ['services/trainer/model', 'dropout-kernels', 'dropoutKernelsBase64'],

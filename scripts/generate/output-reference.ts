@@ -5,7 +5,7 @@ import path from 'node:path';
 import { API, type Checker, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync';
 import { type Row, tableOf } from './markdown-table.ts';
 
-const folder = 'services/results';
+const folder = 'packages/results';
 const [reportFile, eventFile, endedFile] = ['report.ts', 'job-event.ts', 'run-ended.ts'];
 
 interface Field {

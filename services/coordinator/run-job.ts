@@ -26,7 +26,7 @@ import { pageToken } from '@thaw/results/page-url.ts';
 import { isTerminalPhase } from '@thaw/results/phase.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
-import { fullBytes } from '../setup/storage-problem.mjs';
+import { fullBytes } from '../../packages/setup/storage-problem.mjs';
 import { createBlobService } from './adapters/blob-service.ts';
 import { type BlobStore, diskBlobStore } from './adapters/blob-store.ts';
 import { brokerTimeoutMilliseconds, connectBroker, watchBroker } from './adapters/broker.ts';

@@ -12,7 +12,7 @@ import { promisify } from 'node:util';
 import { labels } from '@thaw/cluster/names.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { stringify } from 'yaml';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { apply, clusterEnvironment, kubectl, readJob, until, untilCondition, watchJobs } from './kubectl.ts';
 import { smallJob } from './small-job.ts';
 import { brokenRules } from './status-rules.ts';

@@ -13,7 +13,7 @@ import type { V1Pod } from '@kubernetes/client-node';
 import { labels, ports, workspaceCache } from '@thaw/cluster/names.ts';
 import { isPackName } from '@thaw/common/features/pack.ts';
 import { featureFolder } from '@thaw/common/features/pack-store.ts';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { tinyClasses } from '../support/fixtures/tiny-images.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { apply, clusterEnvironment, kubectl, podsOf, readJob, state, until, untilCondition } from './kubectl.ts';

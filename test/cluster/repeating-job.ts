@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import type { RepeatStatus } from '@thaw/cluster/fine-tune-job.ts';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { clusterEnvironment, kubectl, readJob, until } from './kubectl.ts';
 
 /** A schedule that leaves it to the caller to start runs. */

@@ -3,7 +3,7 @@
 import { copyFile, mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { networkOf } from '../e2e/chaos/network.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { play } from '../support/manual/play.ts';

@@ -13,7 +13,7 @@ import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { cacheDirectory, repositoryRoot } from '../../services/setup/locations.mjs';
+import { cacheDirectory, repositoryRoot } from '../../packages/setup/locations.mjs';
 import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';

@@ -1,6 +1,6 @@
 // Fields outside the stage keys do not affect a stage's weights. A run that changes all of them is compared with a run
 // that changes none, and a run that shares the first one's stage cache trains nothing.
-// services/job/every-field.test.ts checks the list of these fields against the schema.
+// packages/job/every-field.test.ts checks the list of these fields against the schema.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';

@@ -6,7 +6,7 @@ import { chmod, cp, mkdir, readdir, readFile, rename, stat, writeFile } from 'no
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, it } from 'node:test';
-import { readSweepRecord } from '../../services/cli/sweep/sweep-folder.ts';
+import { readSweepRecord } from '../../cli/sweep/sweep-folder.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { serveHttp } from '../support/loopback-server.ts';

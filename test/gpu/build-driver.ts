@@ -8,11 +8,11 @@ import { copyFile, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { cudaLibraryPaths } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
-import { unpackWheel } from '../../services/setup/engine.mjs';
-import { cacheDirectory, engineDirectory, repositoryRoot } from '../../services/setup/locations.mjs';
-import { withLock } from '../../services/setup/lock.mjs';
-import { cudaLibraries, tensorflowGpu } from '../../services/setup/pins.mjs';
-import { run, timed } from '../../services/setup/run.mjs';
+import { unpackWheel } from '../../packages/setup/engine.mjs';
+import { cacheDirectory, engineDirectory, repositoryRoot } from '../../packages/setup/locations.mjs';
+import { withLock } from '../../packages/setup/lock.mjs';
+import { cudaLibraries, tensorflowGpu } from '../../packages/setup/pins.mjs';
+import { run, timed } from '../../packages/setup/run.mjs';
 
 export interface NullDriver {
   /** Replaces the `engine` folder of a cache. */

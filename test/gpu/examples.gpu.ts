@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it } from 'node:test';
 import type { GpuScaling } from '@thaw/plan/gpu-scaling.ts';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { runThaw } from '../support/thaw-process.ts';
 

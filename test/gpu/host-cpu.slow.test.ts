@@ -6,7 +6,7 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import sharp from 'sharp';
-import { cachedFfmpeg, repositoryRoot } from '../../services/setup/locations.mjs';
+import { cachedFfmpeg, repositoryRoot } from '../../packages/setup/locations.mjs';
 import { reportIn } from '../support/determinism.ts';
 import { writeFiles } from '../support/fixtures/temporary-folder.ts';
 import { eventsOf, runThaw } from '../support/thaw-process.ts';

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { engineUnavailableReason } from '../../services/setup/engine.mjs';
+import { engineUnavailableReason } from '../../packages/setup/engine.mjs';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { killAll, startThaw, until } from '../support/thaw-process.ts';

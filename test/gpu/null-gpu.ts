@@ -3,7 +3,7 @@
 
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { ownCache } from '../support/own-cache.ts';
 import { buildNullDriver, type NullDriver } from './build-driver.ts';
 

@@ -9,9 +9,9 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Check } from '@thaw/cli/doctor/check.ts';
 import { cudaLibraryPaths } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
-import { engineDirectory, repositoryRoot } from '../../services/setup/locations.mjs';
-import { fetchMissing } from '../../services/setup/parts.mjs';
-import { run, timed } from '../../services/setup/run.mjs';
+import { engineDirectory, repositoryRoot } from '../../packages/setup/locations.mjs';
+import { fetchMissing } from '../../packages/setup/parts.mjs';
+import { run, timed } from '../../packages/setup/run.mjs';
 import { writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { buildNullDriver } from './build-driver.ts';
 import { nullGpu } from './null-gpu.ts';
@@ -50,7 +50,7 @@ describe('the real NVIDIA libraries', () => {
     });
 
     it('fails its base image check if zlib, which cuDNN needs, is missing', async () => {
-      const script = `${repositoryRoot}/services/cli/images/check-base.cjs:/thaw/check-base.cjs:ro`;
+      const script = `${repositoryRoot}/cli/images/check-base.cjs:/thaw/check-base.cjs:ro`;
       const mounts = [script, hidden('/lib/x86_64-linux-gnu/libz.so.1')];
       await assert.rejects(
         inImage(['node', '/thaw/check-base.cjs', ...cudaLibraryPaths], mounts),

@@ -6,7 +6,7 @@ import { it } from 'node:test';
 import { promisify } from 'node:util';
 import { createRegistry } from '@thaw/common/metrics/metrics-server.ts';
 import { parse } from 'yaml';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { skipWithoutPrometheus } from '../support/prometheus.ts';
 import { servedMetrics } from './served-metrics.ts';
 

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { servingObjects } from '@thaw/cli/cluster/serving-objects.ts';
 import { parse } from 'yaml';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 
 const read = (name: string): Promise<string> => readFile(path.join(repositoryRoot, name), 'utf8');
 const component = async (name: string) => parse(await read(`deploy/k8s/components/${name}`));

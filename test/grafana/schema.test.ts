@@ -7,7 +7,7 @@ import { readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { temporaryFolder, writeFiles } from '../support/fixtures/temporary-folder.ts';
 import { allPanels, type Dashboard } from './dashboard-data.ts';
 

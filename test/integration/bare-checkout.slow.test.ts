@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process';
 import { chmod, cp, mkdir, mkdtemp, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, describe, it } from 'node:test';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
@@ -18,7 +18,7 @@ describe('./thaw doctor', () => {
     programs: Readonly<Record<string, string | null>>,
   ): Promise<{ file: string; env: NodeJS.ProcessEnv }> {
     const root = await mkdtemp(path.join(folder, 'checkout-'));
-    for (const name of ['thaw', 'scripts/start.mjs', 'services/setup', 'package.json', 'package-lock.json']) {
+    for (const name of ['thaw', 'scripts/start.mjs', 'packages/setup', 'package.json', 'package-lock.json']) {
       await cp(path.join(repositoryRoot, name), path.join(root, name), { recursive: true });
     }
     const bin = path.join(root, 'bin');
@@ -56,7 +56,7 @@ describe('./thaw doctor', () => {
     const { file, env } = await bareCheckout({ node: null });
     const root = path.dirname(file);
     await writeFile(path.join(root, 'package-lock.json'), '{}'); // other packages, and no npm to install them
-    const packages = ['common', 'coordinator', 'trainer', 'operator', 'cli'].map((name) => `services/${name}`);
+    const packages = ['packages/common', 'services/coordinator', 'services/trainer', 'services/operator', 'cli'];
     for (const name of ['node_modules', 'proto', ...packages]) {
       await symlink(path.join(repositoryRoot, name), path.join(root, name));
     }

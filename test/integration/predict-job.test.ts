@@ -6,7 +6,7 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { gpuTolerations } from '@thaw/operator/objects/trainer-size.ts';
 import { parse } from 'yaml';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 
 const { spec } = parse(await readFile(path.join(repositoryRoot, 'deploy/k8s/predict-job.yaml'), 'utf8'));
 

@@ -13,7 +13,7 @@ const programs = (machine: Machine): string => path.join(machine.root, '.cache',
 
 /** Compiles what has changed, in a process of its own, and starts the command line. */
 function runCompiled(machine: Machine): string {
-  const setUp = pathToFileURL(path.join(machine.root, 'services', 'setup', 'set-up.mjs')).href;
+  const setUp = pathToFileURL(path.join(machine.root, 'packages', 'setup', 'set-up.mjs')).href;
   const code = `await (await import(${JSON.stringify(setUp)})).compileChangedPrograms()`;
   execFileSync(process.execPath, ['--input-type=module', '--eval', code]);
   return execFileSync(process.execPath, [path.join(programs(machine), 'cli.cjs')], { encoding: 'utf8' });

@@ -5,9 +5,9 @@ import { mkdtemp, readFile, readlink, rm, symlink, writeFile } from 'node:fs/pro
 import { hostname, tmpdir } from 'node:os';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 
-const lockModule = JSON.stringify(path.join(repositoryRoot, 'services', 'setup', 'lock.mjs'));
+const lockModule = JSON.stringify(path.join(repositoryRoot, 'packages', 'setup', 'lock.mjs'));
 
 const linesEach = 100;
 const timeout = 60_000;

@@ -5,8 +5,8 @@ import { mkdir, readdir, readFile, stat, symlink, truncate, writeFile } from 'no
 import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { cachedFfmpeg, chosenTensorflow, engineDirectory, platformName } from '../../services/setup/locations.mjs';
-import { tensorflow } from '../../services/setup/pins.mjs';
+import { cachedFfmpeg, chosenTensorflow, engineDirectory, platformName } from '../../packages/setup/locations.mjs';
+import { tensorflow } from '../../packages/setup/pins.mjs';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
 import { aMachine, type Machine, type SetUpOptions } from '../support/set-up-machine.ts';

@@ -8,7 +8,7 @@ import { after, describe, it } from 'node:test';
 import { startModelServer } from '@thaw/inference/serving/model-server.ts';
 import { predictRoute } from '@thaw/inference/serving/predict-route.ts';
 import type { PredictionQueue } from '@thaw/inference/serving/prediction-queue.ts';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 

@@ -7,7 +7,7 @@ import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { homedir, hostname } from 'node:os';
 import path from 'node:path';
 import { stringify } from 'yaml';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { reportIn } from '../support/determinism.ts';
 import { slowSteps } from '../support/pacing.ts';
 import { checkOutRelease } from '../support/release-checkout.ts';

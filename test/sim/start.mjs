@@ -4,8 +4,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { compileModules } from '../../scripts/compile-modules.mjs';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
 
 const bugs = JSON.parse(readFileSync(new URL('./bugs.json', import.meta.url), 'utf8'));
 const at = process.argv.indexOf('--bug');

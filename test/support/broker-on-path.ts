@@ -3,7 +3,7 @@
 
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { natsServerPath } from '../../services/setup/locations.mjs';
+import { natsServerPath } from '../../packages/setup/locations.mjs';
 
 /** `first` is shell code; if it fails, the broker exits. Writes the wrapper to `folder` and returns a PATH. */
 export async function pathWithBroker(folder: string, first: string): Promise<string> {

@@ -2,8 +2,8 @@
 
 import path from 'node:path';
 import type { ProgramName } from '@thaw/common/system/program-list.ts';
-import { compiledPrograms } from '../../services/setup/programs.mjs';
-import { compileChangedPrograms } from '../../services/setup/set-up.mjs';
+import { compiledPrograms } from '../../packages/setup/programs.mjs';
+import { compileChangedPrograms } from '../../packages/setup/set-up.mjs';
 
 /** The file that `node` starts, compiled from the sources as they are. */
 export async function compiledProgram(name: ProgramName): Promise<string> {

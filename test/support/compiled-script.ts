@@ -3,8 +3,8 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 import { compileScript } from '../../scripts/compile-modules.mjs';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
 
 /** Returns the file that `node` starts. `text` is a module that imports by the names of packages, or by whole paths. */
 export async function compiledScript(context: TestContext, text: string): Promise<string> {

@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import { newBoardBuffer, type Phase, phases, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 
 export interface EngineFault {
   /** `nullDriver` creates NULL_GPU_FAULT_FILE. */

@@ -15,7 +15,7 @@ import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { compileGraphs } from '@thaw/trainer/engine/tensorflow/compile-graph.ts';
 import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
-import { cacheDirectory } from '../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../packages/setup/locations.mjs';
 
 export const hubModels = [
   'timm/resnet18.a1_in1k',

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { withFewThreads } from '@thaw/cli/processes/broker.ts';
-import { natsServerPath } from '../../services/setup/locations.mjs';
+import { natsServerPath } from '../../packages/setup/locations.mjs';
 
 export interface NatsServer {
   readonly url: string;

@@ -1,7 +1,7 @@
 // Checks for the components that setup installs, without loading them. If one is missing, tests are skipped with a
 // warning, or fail in CI.
 
-import { fetchedLibrary, natsServerPath } from '../../services/setup/locations.mjs';
+import { fetchedLibrary, natsServerPath } from '../../packages/setup/locations.mjs';
 
 /** Returns the reason to skip end-to-end tests, or false. */
 export async function skipWithoutEngine(): Promise<false | string> {

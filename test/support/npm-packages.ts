@@ -4,9 +4,9 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
-import { withLock } from '../../services/setup/lock.mjs';
-import { run } from '../../services/setup/run.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
+import { withLock } from '../../packages/setup/lock.mjs';
+import { run } from '../../packages/setup/run.mjs';
 
 /** Returns a `node_modules` folder with these packages, given as `name@version`. List peer dependencies too. */
 export async function installedPackages(packages: readonly string[]): Promise<string> {

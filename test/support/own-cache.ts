@@ -13,7 +13,7 @@ import {
   type PackLevel,
   rowRange,
 } from '@thaw/common/features/pack.ts';
-import { cacheDirectory } from '../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../packages/setup/locations.mjs';
 
 /** Makes the folder and returns its path. */
 export async function ownCache(folder: string): Promise<string> {

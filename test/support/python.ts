@@ -8,8 +8,8 @@ import { rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { promisify } from 'node:util';
-import { cacheDirectory } from '../../services/setup/locations.mjs';
-import { withLock } from '../../services/setup/lock.mjs';
+import { cacheDirectory } from '../../packages/setup/locations.mjs';
+import { withLock } from '../../packages/setup/lock.mjs';
 
 const execute = promisify(execFile);
 const outputBytesMax = 256 * 1024 * 1024;

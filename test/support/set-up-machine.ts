@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../packages/setup/locations.mjs';
 
 export interface Machine {
   /** Root of the checkout. */
@@ -50,7 +50,7 @@ export async function aMachine({ packages = true } = {}): Promise<Machine> {
   const root = await mkdtemp(path.join(tmpdir(), 'thaw-set-up-'));
   const [bin, cache] = [path.join(root, 'bin'), path.join(root, 'cache')];
   const scripts = path.join(repositoryRoot, 'scripts');
-  await cp(path.join(repositoryRoot, 'services', 'setup'), path.join(root, 'services', 'setup'), { recursive: true });
+  await cp(path.join(repositoryRoot, 'packages', 'setup'), path.join(root, 'packages', 'setup'), { recursive: true });
   await cp(path.join(scripts, 'setup.mjs'), path.join(root, 'scripts', 'setup.mjs'));
   await writeFile(path.join(root, 'package-lock.json'), '{}');
   await mkdir(path.join(root, 'node_modules'));
@@ -81,7 +81,7 @@ export async function aMachine({ packages = true } = {}): Promise<Machine> {
 
 /** Writes a one-line CLI for the real compiler. Thaw's own takes longer to compile and may change during a test. */
 async function writeSmallProgram(root: string): Promise<void> {
-  const folder = path.join(root, 'services', 'common', 'system');
+  const folder = path.join(root, 'packages', 'common', 'system');
   await mkdir(folder, { recursive: true });
   await writeFile(
     path.join(folder, 'program-list.ts'),

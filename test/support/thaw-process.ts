@@ -8,8 +8,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { chmod, mkdir, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { commandLine } from '../../services/setup/programs.mjs';
-import { compileChangedPrograms } from '../../services/setup/set-up.mjs';
+import { commandLine } from '../../packages/setup/programs.mjs';
+import { compileChangedPrograms } from '../../packages/setup/set-up.mjs';
 import { canHost, runOnHost } from './job-host/hosts.ts';
 import { ownCache } from './own-cache.ts';
 

@@ -7,7 +7,7 @@ const variable = /\bTHAW_[A-Z_]+\b/g;
 
 /** Lists the environment variables that production code reads. */
 export function variablesInCode(files: readonly TextFile[]): string[] {
-  const running = files.filter(({ name }) => /^(services|scripts|bench)\/|^thaw$/.test(name));
+  const running = files.filter(({ name }) => /^(cli|packages|services|scripts|bench)\/|^thaw$/.test(name));
   const named = running
     .filter(({ name }) => !/\.test\.ts$|\/testing\//.test(name))
     .flatMap(({ text }) => [...text.matchAll(variable)].map(([name]) => name));

@@ -1,11 +1,12 @@
 // Detects import cycles between files, and between the folders of `common`.
 
 import { importsOf, resolved } from './imports.ts';
+import { isProduct } from './packages.ts';
 import type { Source } from './parse-sources.ts';
 
 /** Type imports count, because readers follow them too. Each cycle is reported once. */
 export function circularImports(all: readonly Source[]): string[] {
-  const sources = all.filter(({ name }) => /^(services|proto)\//.test(name));
+  const sources = all.filter(({ name }) => isProduct(name));
   const names = new Set(sources.map(({ name }) => name));
   const below = new Map(
     sources.map((source) => {
@@ -18,7 +19,7 @@ export function circularImports(all: readonly Source[]): string[] {
 
 /** Tests and test helpers may import any folder. */
 export function circularFolders(sources: readonly Source[]): string[] {
-  const folderOf = (file: string | null) => /^services\/common\/([^/]+)/.exec(file ?? '')?.[1];
+  const folderOf = (file: string | null) => /^packages\/common\/([^/]+)/.exec(file ?? '')?.[1];
   const below = new Map<string, Set<string>>();
   for (const source of sources) {
     const folder = folderOf(source.name);

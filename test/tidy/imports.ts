@@ -10,6 +10,7 @@ import {
   type Node,
   SyntaxKind,
 } from 'typescript/unstable/ast';
+import { folderOf } from './packages.ts';
 import { type Source, visit } from './parse-sources.ts';
 
 export interface Reference {
@@ -48,5 +49,5 @@ export function referencedFiles(source: Source): string[] {
 export function resolved(from: string, specifier: string): string | null {
   if (specifier.startsWith('.')) return path.posix.join(path.posix.dirname(from), specifier);
   if (!specifier.startsWith('@thaw/')) return null;
-  return specifier.replace('@thaw/', specifier.startsWith('@thaw/proto/') ? '' : 'services/');
+  return specifier.replace(/^@thaw\/([^/]+)/, (_, name) => folderOf(name));
 }

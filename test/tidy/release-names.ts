@@ -7,11 +7,14 @@ const releaseName =
 
 export function releaseNames(sources: readonly Source[]): string[] {
   return sources
-    .filter(({ name }) => /^services\/(?!results\/migration\/)/.test(name) && !/\.test\.ts$|\/testing\//.test(name))
+    .filter(
+      ({ name }) =>
+        /^(cli|packages|services)\/(?!results\/migration\/)/.test(name) && !/\.test\.ts$|\/testing\//.test(name),
+    )
     .flatMap(({ name, text }) =>
       text.split('\n').flatMap((line, index) => {
         const [found] = releaseName.exec(line) ?? [];
-        return found ? [`${name}:${index + 1}: "${found}" belongs in services/results/migration`] : [];
+        return found ? [`${name}:${index + 1}: "${found}" belongs in packages/results/migration`] : [];
       }),
     );
 }

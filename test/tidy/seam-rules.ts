@@ -9,19 +9,20 @@ import {
   SyntaxKind,
 } from 'typescript/unstable/ast';
 import { importsOf, referencedFiles, resolved } from './imports.ts';
+import { isProduct, packageOf } from './packages.ts';
 import { lineOfNode, type Source, visit } from './parse-sources.ts';
 
-const isCore = ({ name }: Source): boolean => /^services\/.*\/core\//.test(name) && !isTest(name);
+const isCore = ({ name }: Source): boolean => isProduct(name) && name.includes('/core/') && !isTest(name);
 const isTest = (name: string): boolean => name.endsWith('.test.ts');
 
-const sharedPackage = /^services\/(common|schedule|graph|tasks|job|results|sweep|cluster)\//;
+const sharedPackage = /^packages\/(common|schedule|graph|tasks|job|results|sweep|cluster)\//;
 
 /** A core imports cores, the shared packages, and types of anything. */
 export function impureImports(sources: readonly Source[]): string[] {
   return sources.filter(isCore).flatMap((source) =>
     importsOf(source).flatMap(({ specifier, node, isType }) => {
       const file = resolved(source.name, specifier) ?? specifier;
-      const isShared = sharedPackage.test(file) && !file.startsWith('services/common/wire/');
+      const isShared = sharedPackage.test(file) && !file.startsWith('packages/common/wire/');
       const isPure = isType || file.includes('/core/') || isShared || pureFrames.has(file);
       return isPure ? [] : [`${lineOfNode(source, node)}: a core imports ${specifier}`];
     }),
@@ -30,11 +31,11 @@ export function impureImports(sources: readonly Source[]): string[] {
 
 /** Pure byte layouts and wire types, which cores use to express their messages. */
 const pureFrames = new Set([
-  'services/common/wire/frames/frame.ts',
-  'services/common/wire/frames/announcement.ts',
-  'services/common/wire/frames/nack.ts',
+  'packages/common/wire/frames/frame.ts',
+  'packages/common/wire/frames/announcement.ts',
+  'packages/common/wire/frames/nack.ts',
   'proto/protocol-version.ts',
-  'services/common/wire/source-state.ts',
+  'packages/common/wire/source-state.ts',
 ]);
 
 const outside = new Set(['Date', 'process', 'console', 'performance', 'setTimeout', 'setInterval', 'setImmediate']);
@@ -66,7 +67,6 @@ const importers: Readonly<Record<string, readonly string[]>> = {
   terminal: ['inference', 'cli'],
 };
 
-const packageOf = (file: string): string => /^(?:services\/)?([^/]+)/.exec(file)?.[1] ?? '';
 const layerOf = (name: string): number => layers.findIndex((layer) => layer.includes(name));
 
 /** Enforces the layering, which prevents cycles between packages. */
@@ -118,17 +118,17 @@ const mayUseEnvironment = new Set([
   // Sets variables that the library reads when it loads.
   'services/trainer/engine/tensorflow/load-tensorflow.ts',
   // Locates the files that setup installed.
-  'services/common/environment/tensorflow-library.ts',
-  'services/common/environment/ffmpeg-program.ts',
+  'packages/common/environment/tensorflow-library.ts',
+  'packages/common/environment/ffmpeg-program.ts',
   // Tests shorten a limit in every process of a job.
-  'services/common/data/size-factor.ts',
-  'services/common/failures/time-limits.ts',
+  'packages/common/data/size-factor.ts',
+  'packages/common/failures/time-limits.ts',
   // Passes the calling program's environment to the command.
-  'services/api/command.ts',
+  'packages/api/command.ts',
 ]);
 
 export function environmentReaders(sources: readonly Source[]): string[] {
-  const bound = sources.filter(({ name }) => /^(services|proto)\//.test(name) && !/\/testing\/|\/main\.ts$/.test(name));
+  const bound = sources.filter(({ name }) => isProduct(name) && !/\/testing\/|\/main\.ts$/.test(name));
   return bound
     .filter(({ name }) => !isTest(name) && !mayUseEnvironment.has(name))
     .flatMap((source) => {
@@ -145,7 +145,7 @@ export function environmentReaders(sources: readonly Source[]): string[] {
 /** User-supplied file and class names must be sanitized before they reach a terminal, which write-text.ts does. */
 export function rawOutput(sources: readonly Source[]): string[] {
   const bound = sources.filter(
-    ({ name }) => /^services\/(cli|inference|terminal\/command)\//.test(name) && !name.startsWith('services/cli/view/'),
+    ({ name }) => /^(cli|packages\/(inference|terminal\/command))\//.test(name) && !name.startsWith('cli/view/'),
   );
   return bound
     .filter(({ name }) => !isTest(name))
@@ -162,7 +162,7 @@ export function rawOutput(sources: readonly Source[]): string[] {
 
 /** The entry points of npm scripts, launchers and users. */
 const program =
-  /^(services\/([^/]+\/main|api\/index)|test\/(sim|gpu|e2e\/chaos|support\/job-host)\/main|test\/releases\/record|test\/.+\.(parity|cluster|gpu|check)|test\/cluster\/scenarios\/[^/]+|bench\/main|scripts\/[^/]+)\.ts$/;
+  /^((cli|services\/[^/]+)\/main|packages\/api\/index|test\/(sim|gpu|e2e\/chaos|support\/job-host)\/main|test\/releases\/record|test\/.+\.(parity|cluster|gpu|check)|test\/cluster\/scenarios\/[^/]+|bench\/main|scripts\/[^/]+)\.ts$/;
 
 /** Returns unreachable files, and production code that only tests reach. */
 export function deadFiles(sources: readonly Source[]): string[] {
@@ -175,7 +175,7 @@ export function deadFiles(sources: readonly Source[]): string[] {
     sources,
     names.filter((name) => program.test(name) || isTest(name)),
   );
-  const mustRun = (name: string): boolean => /^(services|proto)\//.test(name) && !name.includes('/testing/');
+  const mustRun = (name: string): boolean => isProduct(name) && !name.includes('/testing/');
   return names.flatMap((name) => {
     if (!all.has(name)) return [`${name}: unreachable`];
     return mustRun(name) && !isTest(name) && !running.has(name) ? [`${name}: reachable only from tests`] : [];
@@ -201,7 +201,7 @@ export function labelComparisons(sources: readonly Source[]): string[] {
     `labels( \\?\\? '\\w+'\\))? [!=]== '(${labelKindNames.join('|')})'|\\.includes\\(([\\w.()]+\\.)?labels\\)`,
   );
   return sources.flatMap(({ name, text }) => {
-    if (!name.startsWith('services/') || isTest(name) || name.includes('/objectives/')) return [];
+    if (!isProduct(name) || isTest(name) || name.includes('/objectives/')) return [];
     return text.split('\n').flatMap((line, i) => (comparison.test(line) ? [`${name}:${i + 1}: use labelRules()`] : []));
   });
 }

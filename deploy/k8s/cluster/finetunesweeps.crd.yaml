@@ -1,4 +1,4 @@
-# Generated from services/sweep/schema.ts by `npm run generate`. Do not edit.
+# Generated from packages/sweep/schema.ts by `npm run generate`. Do not edit.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

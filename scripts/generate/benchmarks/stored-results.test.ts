@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { storedResults, versionsOf } from './stored-results.ts';
 

@@ -132,5 +132,5 @@ export function customResourceYaml(): string {
       labelSelectorPath: '.status.trainers.selector',
     },
   };
-  return definitionYaml(resource, 'services/job/schema');
+  return definitionYaml(resource, 'packages/job/schema');
 }

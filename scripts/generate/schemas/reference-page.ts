@@ -14,7 +14,7 @@ const longListValuesMin = 8;
 /** Lists whose items Kubernetes defines. Their row names the fields. */
 const podLists = ['tolerations', 'envFrom'];
 
-const intro = `<!-- Generated from services/job/schema by \`npm run generate\`. Do not edit. -->
+const intro = `<!-- Generated from packages/job/schema by \`npm run generate\`. Do not edit. -->
 
 # The job file
 

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import type { resourceDefinition } from './resource-definition.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 import { sweepResourceYaml } from './sweep-resource.ts';

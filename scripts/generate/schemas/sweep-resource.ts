@@ -114,5 +114,5 @@ export function sweepResourceYaml(): string {
       'x-kubernetes-preserve-unknown-fields': true,
     },
   };
-  return definitionYaml(resource, 'services/sweep/schema.ts');
+  return definitionYaml(resource, 'packages/sweep/schema.ts');
 }

@@ -9,7 +9,7 @@ import { annotations } from '@thaw/cluster/names.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { parse } from 'yaml';
-import { repositoryRoot } from '../../setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import { keyOf, type Mirror, mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';

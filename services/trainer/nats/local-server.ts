@@ -9,7 +9,7 @@ import { requireSafeListening } from '@thaw/common/environment/listening.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { trainerServerConfig } from '@thaw/common/network/broker-config.ts';
 import { awaitExit } from '@thaw/common/system/await-exit.ts';
-import { natsServerPath } from '../../setup/locations.mjs';
+import { natsServerPath } from '../../../packages/setup/locations.mjs';
 
 export interface LocalServerOptions {
   readonly uid: string;

@@ -13,7 +13,7 @@ import { downloadBudget } from '@thaw/common/data/download-budget.ts';
 import { apiVersion, jobKind } from '@thaw/job/schema/job.ts';
 import { setField, withFields } from '@thaw/job/set-fields.ts';
 import { withBucket } from '../../../bench/large-video/scenarios.ts';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { bucketJob } from '../../e2e/chaos/bucket-job.ts';
 import { reportIn } from '../../support/determinism.ts';
 import type { SimulatedBucket } from '../../support/s3/simulated-bucket.ts';

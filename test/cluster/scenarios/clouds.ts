@@ -12,7 +12,7 @@ import { labels, type PodRole } from '@thaw/cluster/names.ts';
 import { architectureSelector, ownArchitecture } from '@thaw/cluster/restricted-pod.ts';
 import { bytesOfQuantity } from '@thaw/common/text/byte-quantity.ts';
 import { aGpuNode, gpuNodes, type NodeType, nodeObject, systemNode } from '@thaw/operator/testing/cloud-nodes.ts';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { smallVideo } from '../../support/fixtures/small-video.ts';
 import { startSimulatedBucket } from '../../support/s3/simulated-bucket.ts';
 import { thawOutput } from '../../support/thaw-process.ts';

@@ -15,7 +15,7 @@ import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { parse } from 'yaml';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { runPrometheus } from '../../support/prometheus.ts';
 import { apply, clusterEnvironment, kubectl, readJob, until, untilCondition } from '../kubectl.ts';
 import { failingJob, sweep, waitingJob, writeData } from './dashboards/jobs.ts';

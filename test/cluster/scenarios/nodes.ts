@@ -14,7 +14,7 @@ import type { FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import { defaultClaim, labels, ports, trainerSelector } from '@thaw/cluster/names.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { stringify } from 'yaml';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import {
   apply,
   clusterEnvironment,

@@ -11,7 +11,7 @@ import path from 'node:path';
 import { kueueLabels, labels, type PodRole } from '@thaw/cluster/names.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { apiVersion, jobKind } from '@thaw/job/schema/job.ts';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { reportIn } from '../../support/determinism.ts';
 import { writeClipModel } from '../../support/fixtures/clip-models.ts';
 import { thawOutput } from '../../support/thaw-process.ts';

@@ -13,7 +13,7 @@ import { promisify } from 'node:util';
 import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
 import { parse } from 'yaml';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { writeTinyJob } from '../../support/fixtures/tiny-job.ts';
 import { apply, clusterEnvironment, kubectl, readJob, until, untilCondition } from '../kubectl.ts';
 

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { apiVersion, jobKind } from '@thaw/job/schema/job.ts';
 import { withBucket } from '../../../bench/large-video/scenarios.ts';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { bucketJob } from '../../e2e/chaos/bucket-job.ts';
 import { reportIn } from '../../support/determinism.ts';
 import { kubectl, readJob, until, untilCondition } from '../kubectl.ts';

@@ -8,7 +8,7 @@ import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { conditionOf, type FineTuneJob } from '@thaw/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/cluster/fine-tune-sweep.ts';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { apply, kubectl, readJob, until, untilCondition, watchJobs } from '../kubectl.ts';
 import { brokenRules } from '../status-rules.ts';
 import { thaw } from './install/methods.ts';

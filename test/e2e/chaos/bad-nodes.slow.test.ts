@@ -7,7 +7,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { HostedJob } from '../../../bench/large-video/hosts.ts';
 import { type Disturbance, type Run, runJob } from '../../../bench/large-video/scenarios.ts';
-import { cachedFfmpeg } from '../../../services/setup/locations.mjs';
+import { cachedFfmpeg } from '../../../packages/setup/locations.mjs';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../../support/needed-parts.ts';
 import { ownCache } from '../../support/own-cache.ts';

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { engineFaultEnv } from '../../support/engine-fault.ts';
 import { ownCache } from '../../support/own-cache.ts';
 import { mountSmallDisk, type SmallDisk } from '../../support/small-disk.ts';

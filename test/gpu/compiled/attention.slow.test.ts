@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { nullGpu } from '../null-gpu.ts';
 import { attentionCalls } from './attention-calls.ts';

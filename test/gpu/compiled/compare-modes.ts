@@ -10,7 +10,7 @@ import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { type Deviation, worstDeviation } from '@thaw/trainer/compile-check/quantities.ts';
 import { tryStages } from '@thaw/trainer/compile-check/try-job.ts';
 import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
-import { cacheDirectory } from '../../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../../packages/setup/locations.mjs';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { type Workload, writeWorkload } from '../workloads.ts';
 

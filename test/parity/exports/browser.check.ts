@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { cacheDirectory } from '../../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../../packages/setup/locations.mjs';
 import { chromiumFile, type Page, withPage } from '../../support/chromium.ts';
 import { runThaw } from '../../support/thaw-process.ts';
 

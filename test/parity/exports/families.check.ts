@@ -10,7 +10,7 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { openTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
 import { stringify } from 'yaml';
-import { cacheDirectory } from '../../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../../packages/setup/locations.mjs';
 import {
   exportedOutputs,
   exportedPredictions,

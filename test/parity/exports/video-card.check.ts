@@ -9,7 +9,7 @@ import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { clipPoolings } from '@thaw/graph/head-search/clip-pooling.ts';
-import { cacheDirectory } from '../../../services/setup/locations.mjs';
+import { cacheDirectory } from '../../../packages/setup/locations.mjs';
 import { thawOutput } from '../../support/thaw-process.ts';
 
 const differenceMax = 0.01;

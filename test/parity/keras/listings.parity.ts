@@ -14,7 +14,7 @@ import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { parse, stringify } from 'yaml';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { pixelsOf } from '../../support/digits-job.ts';
 import { imageSettingsOf } from '../../support/fixtures/image-settings.ts';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';

@@ -16,7 +16,7 @@ import { configureNetwork } from '@thaw/common/network/external-fetch.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { programFlags } from '@thaw/common/system/program-list.ts';
 import { decodingShells } from '@thaw/tasks/modalities/ffmpeg/decoding-shells.ts';
-import { commandLine } from '../../../services/setup/programs.mjs';
+import { commandLine } from '../../../packages/setup/programs.mjs';
 import { HostedProcess, hostingSpawn } from './hosted-process.ts';
 import { type HostReply, type HostRequest, idleName } from './hosts.ts';
 

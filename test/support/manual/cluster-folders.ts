@@ -4,7 +4,7 @@ import { copyFile, mkdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { parse, stringify } from 'yaml';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { writeFiles } from '../fixtures/temporary-folder.ts';
 import { writeTinyModel } from '../fixtures/tiny-model.ts';
 import { aJob, headFor, photos } from './folders.ts';

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { guessJob } from '@thaw/datasets/guessing/guess-job.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import sharp from 'sharp';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { ffmpeg } from '../fixtures/small-video.ts';
 import { writeFiles } from '../fixtures/temporary-folder.ts';
 import { writeImages } from '../fixtures/tiny-images.ts';

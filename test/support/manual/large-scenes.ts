@@ -6,7 +6,7 @@ import { defaultComparisons } from '@thaw/cli/model-trial/candidates.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { pythonWith } from '../python.ts';
 import { photoJobs } from './folders.ts';
 import type { Scene } from './play.ts';

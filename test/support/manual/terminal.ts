@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { mkdir, readdir, unlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { commandLine } from '../../../services/setup/programs.mjs';
+import { commandLine } from '../../../packages/setup/programs.mjs';
 import { ownNetwork } from '../../e2e/chaos/network.ts';
 import { ownCache } from '../own-cache.ts';
 import { killAll, startThaw, type ThawProcess } from '../thaw-process.ts';

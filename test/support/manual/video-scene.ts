@@ -3,7 +3,7 @@
 import { cp, mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { parseDocument } from 'yaml';
-import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { writeVideo } from '../fixtures/small-video.ts';
 import { writeFiles } from '../fixtures/temporary-folder.ts';
 import { fetchFor } from './large-scenes.ts';

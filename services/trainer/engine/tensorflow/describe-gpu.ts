@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { gpuProblem } from '../../../setup/gpus.mjs';
+import { gpuProblem } from '../../../../packages/setup/gpus.mjs';
 
 /** Loads a library and looks up its functions by their C declarations. */
 export type LoadFunctions = (file: string) => (declaration: string) => (...args: unknown[]) => unknown;

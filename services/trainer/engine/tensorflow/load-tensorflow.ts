@@ -9,7 +9,7 @@ import { installedImage } from '@thaw/common/environment/installed-image.ts';
 import { missingGpuAdvice } from '@thaw/common/environment/missing-gpu-advice.ts';
 import { tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
 import { invariant, messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { engineUnavailableReason } from '../../../setup/engine.mjs';
+import { engineUnavailableReason } from '../../../../packages/setup/engine.mjs';
 import { Device } from '../device/device.ts';
 import type { EngineClass, EngineOptions } from '../engine.ts';
 import { runtimeVersions } from '../runtime-versions.ts';

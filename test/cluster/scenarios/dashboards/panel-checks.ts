@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { repositoryRoot } from '../../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../../packages/setup/locations.mjs';
 import { allPanels, ask, type Dashboard, type Look, type Panel, type Series } from '../../../grafana/dashboard-data.ts';
 
 type Reasons = Readonly<Record<string, string>>;

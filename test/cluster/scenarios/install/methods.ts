@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { repositoryRoot } from '../../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../../packages/setup/locations.mjs';
 import { clusterEnvironment } from '../../kubectl.ts';
 
 export interface Chosen {

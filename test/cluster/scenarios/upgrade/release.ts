@@ -8,7 +8,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { stringify } from 'yaml';
-import { repositoryRoot } from '../../../../services/setup/locations.mjs';
+import { repositoryRoot } from '../../../../packages/setup/locations.mjs';
 import { writeTinyJob } from '../../../support/fixtures/tiny-job.ts';
 import { checkOutRelease } from '../../../support/release-checkout.ts';
 import { clusterEnvironment } from '../../kubectl.ts';
