@@ -36,7 +36,7 @@ test('a change to trainer code selects the tests that spawn a trainer process', 
   };
   const reach = (changed: string): number =>
     affectedTests(new Set([changed]), [{ in: 'asks.test.ts' }, { in: 'other.test.ts' }], { outputs }).reached.length;
-  assert.equal(reach('services/trainer/engine/step.ts'), 1);
-  assert.equal(reach('services/trainer/engine/step.test.ts'), 0);
+  assert.equal(reach('packages/engine/step.ts'), 1);
+  assert.equal(reach('packages/engine/step.test.ts'), 0);
   assert.equal(reach('cli/main.ts'), 0);
 });

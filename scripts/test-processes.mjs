@@ -15,7 +15,7 @@ const suite = (name, load) => ofNode(name, () => {
 });`;
 
 /** Folders that take as long as the rest of their package. Separate processes stay far below the hang timeout. */
-const heavyFolders = ['cli/commands', 'services/trainer/engine'];
+const heavyFolders = ['cli/commands'];
 
 /**
  * Tests under `test/` start programs and load engines, so each file gets its own process. Unit tests share one process

@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto';
 import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
 import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
-import { dequantize } from '@thaw/trainer/collective/core/gradient-sum.ts';
+import { dequantize } from '@thaw/training/collective/core/gradient-sum.ts';
 import { startCollectiveThread } from '../../test/support/collective-thread.ts';
 
 export interface MemberOptions {

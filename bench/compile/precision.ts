@@ -7,7 +7,7 @@ import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
-import { fillZeroMatrices } from '@thaw/trainer/compile-check/try-program.ts';
+import { fillZeroMatrices } from '@thaw/training/compile-check/try-program.ts';
 import { peftPython } from '../../test/support/torch.ts';
 import { type BenchmarkOptions, inFolder, type Print, UsageError } from '../harness/benchmark.ts';
 import { requirePython, runPeer } from '../harness/peer.ts';

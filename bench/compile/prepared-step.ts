@@ -7,10 +7,10 @@ import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
-import { batchOfProbe, probeSamples } from '@thaw/trainer/train/probe/probe.ts';
-import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
-import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
-import { stageModel } from '@thaw/trainer/train/stage/stage-model.ts';
+import { batchOfProbe, probeSamples } from '@thaw/training/probe/probe.ts';
+import { programOptions } from '@thaw/training/stage/job-context.ts';
+import { loadJobModel } from '@thaw/training/stage/load-job-model.ts';
+import { stageModel } from '@thaw/training/stage/stage-model.ts';
 import { cacheDirectory } from '../../packages/setup/locations.mjs';
 
 export async function prepareFolder(folder: string, set: readonly string[] = []): Promise<PreparedJob> {

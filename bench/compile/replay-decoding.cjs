@@ -4,7 +4,7 @@
 
 const threads = require('node:worker_threads');
 
-/** See services/trainer/cache/level.ts. */
+/** See packages/training/cache/level.ts. */
 const copyView = -2;
 
 async function downloads(port, count) {

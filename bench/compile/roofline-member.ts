@@ -8,7 +8,7 @@ import type { CompileMode } from '@thaw/job/compilation.ts';
 import { logitLayers } from '@thaw/plan/activation-sizes.ts';
 import { gpuBackwardSeconds, gpuInferenceSeconds } from '@thaw/plan/gpu-times.ts';
 import type { PreparedStage } from '@thaw/plan/prepared-job.ts';
-import { loadWithKoffi } from '@thaw/trainer/engine/tensorflow/library.ts';
+import { loadWithKoffi } from '@thaw/engine/tensorflow/library.ts';
 import { countsOf } from '../../test/gpu/steady-state.ts';
 import { openStages, prepareFolder } from './prepared-step.ts';
 import type { Work } from './roofline.ts';

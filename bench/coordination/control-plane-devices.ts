@@ -7,9 +7,9 @@ import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
-import { collectiveClient } from '@thaw/trainer/collective/client.ts';
-import type { Collective, Generation } from '@thaw/trainer/collective/collective.ts';
-import { startCollectiveServer } from '@thaw/trainer/collective/server.ts';
+import { collectiveClient } from '@thaw/training/collective/client.ts';
+import type { Collective, Generation } from '@thaw/training/collective/collective.ts';
+import { startCollectiveServer } from '@thaw/training/collective/server.ts';
 import { ScriptedTrainer } from '../../test/support/scripted-trainer.ts';
 
 export interface ControlPlaneDevices {

@@ -3,12 +3,12 @@
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import { widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
-import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
-import { openFeatureStore } from '@thaw/trainer/cache/open-store.ts';
-import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
-import { programOptions } from '@thaw/trainer/train/stage/job-context.ts';
-import { loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
-import { stageFeatures } from '@thaw/trainer/train/stage/stage-features.ts';
+import { noFeatureCounts } from '@thaw/training/cache/feature-counts.ts';
+import { openFeatureStore } from '@thaw/training/cache/open-store.ts';
+import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
+import { programOptions } from '@thaw/training/stage/job-context.ts';
+import { loadJobModel } from '@thaw/training/stage/load-job-model.ts';
+import { stageFeatures } from '@thaw/training/stage/stage-features.ts';
 
 export async function openFeatures(prepared: PreparedJob, cacheDirectory: string) {
   const { job, graph, weights, manifest, dataRoot, stages } = prepared;

@@ -12,8 +12,8 @@ import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { startingWeights } from '@thaw/models/sources/pretrained-head.ts';
 import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import type { Engine } from '@thaw/trainer/engine/engine.ts';
-import { compile, execute } from '@thaw/trainer/model/execute.ts';
+import type { Engine } from '@thaw/engine/engine.ts';
+import { compile, execute } from '@thaw/engine/model/execute.ts';
 
 const imageCount = 2;
 const steps = 3;

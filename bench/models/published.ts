@@ -11,8 +11,8 @@ import { startingWeights } from '@thaw/models/sources/pretrained-head.ts';
 import { readTorchConfig } from '@thaw/models/torch/read-config.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import type { Engine } from '@thaw/trainer/engine/engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { Engine } from '@thaw/engine/engine.ts';
 import { ofTimm, writeSyntheticModel } from '../../test/support/fixtures/synthetic-family.ts';
 import {
   emojiFiles,

@@ -4,9 +4,9 @@
 import path from 'node:path';
 import { plainView } from '@thaw/common/data/epoch-order.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
-import { packBlocks } from '@thaw/trainer/cache/block-positions.ts';
-import { rowsOfBlock } from '@thaw/trainer/cache/input-level.ts';
-import { copyRef, type Row, type SampleRef } from '@thaw/trainer/cache/level.ts';
+import { packBlocks } from '@thaw/training/cache/block-positions.ts';
+import { rowsOfBlock } from '@thaw/training/cache/input-level.ts';
+import { copyRef, type Row, type SampleRef } from '@thaw/training/cache/level.ts';
 import pMap from 'p-map';
 import { writeMovingDigits } from '../data/moving-digits.ts';
 import { type BenchmarkOptions, inFolder, namedCases, type Print } from '../harness/benchmark.ts';

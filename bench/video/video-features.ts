@@ -10,8 +10,8 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
 import type { PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
-import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
-import { predictWindows } from '@thaw/trainer/engine/sliding-windows.ts';
+import { windowsIn } from '@thaw/training/cache/sample-windows.ts';
+import { predictWindows } from '@thaw/engine/sliding-windows.ts';
 import { openFeatures } from '../harness/job-features.ts';
 
 export interface FilmFeatures {

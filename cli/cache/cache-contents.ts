@@ -22,7 +22,7 @@ import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
 import { maskSummaryFolder } from '@thaw/datasets/formats/annotations/masks/legend/mask-summary.ts';
 import { tarFolder } from '@thaw/datasets/formats/tars/tar-index-cache.ts';
 import { textPrintFolder } from '@thaw/datasets/near-duplicates/read-text-prints.ts';
-import { sampleCacheFolder } from '@thaw/trainer/data/sample-cache.ts';
+import { sampleCacheFolder } from '@thaw/training/data/sample-cache.ts';
 
 export interface CacheEntry extends EvictableEntry {
   /**

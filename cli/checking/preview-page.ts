@@ -15,9 +15,9 @@ import type { Modality, Overlay } from '@thaw/tasks/modalities/modality.ts';
 import { type ChatSettings, stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { openTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
 import { labelRulesOf, modalityOf } from '@thaw/tasks/tasks.ts';
-import type { SampleRef } from '@thaw/trainer/cache/level.ts';
-import { labelsOf } from '@thaw/trainer/data/labels.ts';
-import { createRowSource } from '@thaw/trainer/data/row-source.ts';
+import type { SampleRef } from '@thaw/training/cache/level.ts';
+import { labelsOf } from '@thaw/training/data/labels.ts';
+import { createRowSource } from '@thaw/training/data/row-source.ts';
 import sharp from 'sharp';
 
 /** Number of samples shown per split. */

@@ -15,11 +15,11 @@ import { remoteSample } from '@thaw/datasets/remote/remote-files.ts';
 import { epochsOf } from '@thaw/job/job-plan.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-import { refKey, type SampleRef } from '@thaw/trainer/cache/level.ts';
-import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
-import { createRowSource, type UnreadableSample } from '@thaw/trainer/data/row-source.ts';
-import { evaluationRefs } from '@thaw/trainer/train/pass/job-extractor.ts';
-import { rowsNewIn, trainRefs } from '@thaw/trainer/train/stage/train-refs.ts';
+import { refKey, type SampleRef } from '@thaw/training/cache/level.ts';
+import { windowsIn } from '@thaw/training/cache/sample-windows.ts';
+import { createRowSource, type UnreadableSample } from '@thaw/training/data/row-source.ts';
+import { evaluationRefs } from '@thaw/training/pass/job-extractor.ts';
+import { rowsNewIn, trainRefs } from '@thaw/training/stage/train-refs.ts';
 import { pMapIterable } from 'p-map';
 
 const concurrentFilesMax = 16;

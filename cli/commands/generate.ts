@@ -15,7 +15,7 @@ import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { positiveInteger } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
-import { defaultSampling } from '@thaw/trainer/text-generation/sample-token.ts';
+import { defaultSampling } from '@thaw/engine/text-generation/sample-token.ts';
 import { Command, InvalidArgumentError } from 'commander';
 import { runChat } from '../chat/run-chat.ts';
 

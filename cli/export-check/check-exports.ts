@@ -23,7 +23,7 @@ import { stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/te
 import { engineComponents, ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
 import { watchSignals } from '@thaw/terminal/command/signals.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
-import type { TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
+import type { TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import { compareOutput, comparePrompt, type TokenDecoder } from './compare-outputs.ts';
 import type { ExportRuntime, RuntimeOutput, RuntimeRequest } from './export-runtime.ts';
 import { exportRuntimes } from './runtimes.ts';

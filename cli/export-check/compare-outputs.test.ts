@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
+import type { TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import { goldenFile } from '../../test/support/golden.ts';
 import { compareOutput, comparePrompt } from './compare-outputs.ts';
 import type { RuntimeOutput } from './export-runtime.ts';

@@ -6,7 +6,7 @@
 
 import type { Difference } from '@thaw/results/export-check.ts';
 import type { HeldOutQuestion } from '@thaw/tasks/modalities/texts/held-out-questions.ts';
-import type { TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
+import type { TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import type { RuntimeOutput } from './export-runtime.ts';
 
 /** Rounding tolerance for a log-probability: about 2% of the probability. */

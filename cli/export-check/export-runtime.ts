@@ -4,7 +4,7 @@
 import type { Format } from '@thaw/graph/export-formats.ts';
 import type { ResultFiles } from '@thaw/results/result-files.ts';
 import type { HeldOutQuestion } from '@thaw/tasks/modalities/texts/held-out-questions.ts';
-import type { TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
+import type { TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 
 export interface ExportRuntime {
   readonly format: Format;

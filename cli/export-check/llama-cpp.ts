@@ -4,7 +4,7 @@ import { request } from 'node:http';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
+import type { TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import { z } from 'zod';
 import type { Child } from '../processes/child.ts';
 import type { ExportRuntime, RuntimeOutput, RuntimePrompt, RuntimeRequest } from './export-runtime.ts';

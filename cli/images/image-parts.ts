@@ -14,7 +14,7 @@ import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
 import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { hubModelFiles } from '@thaw/models/hub/hub-model.ts';
 import { nsfwMobileNet } from '@thaw/models/sources/example-model.ts';
-import { cudaLibraryPaths } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
+import { cudaLibraryPaths } from '@thaw/engine/tensorflow/cuda-libraries.ts';
 import { engineUnavailableReason } from '../../packages/setup/engine.mjs';
 import {
   cacheDirectory,

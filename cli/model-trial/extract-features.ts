@@ -14,8 +14,8 @@ import type { ImagePoint, Notice } from '@thaw/inference/process/messages.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { trainerNeeds, trainerSlotsIn } from '@thaw/plan/trainer-needs.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
-import type { SampleRef } from '@thaw/trainer/cache/level.ts';
-import { firstView } from '@thaw/trainer/train/stage/train-refs.ts';
+import type { SampleRef } from '@thaw/training/cache/level.ts';
+import { firstView } from '@thaw/training/stage/train-refs.ts';
 
 export interface ExtractionOptions {
   /** Maps the id of each compared sample to its fold. */

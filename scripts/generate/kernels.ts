@@ -8,10 +8,10 @@ import wabt from 'wabt';
 const kernels = [
   ['packages/common/wire/frames', 'checksum-kernel', 'checksumKernelBase64'],
   ['packages/tasks/probes', 'matmul-kernel', 'matmulKernelBase64'],
-  ['services/trainer/collective/core', 'vector-kernels', 'vectorKernelsBase64'],
-  ['services/trainer/train/state', 'update-kernels', 'updateKernelsBase64'],
-  ['services/trainer/model', 'dropout-kernels', 'dropoutKernelsBase64'],
-  ['services/trainer/label-review', 'half-kernel', 'halfKernelBase64'],
+  ['packages/training/collective/core', 'vector-kernels', 'vectorKernelsBase64'],
+  ['packages/training/state', 'update-kernels', 'updateKernelsBase64'],
+  ['packages/engine/model', 'dropout-kernels', 'dropoutKernelsBase64'],
+  ['packages/training/label-review', 'half-kernel', 'halfKernelBase64'],
 ] as const;
 
 /** Folders that contain only generated kernels. */

@@ -2,7 +2,7 @@
 // the launcher to send the remaining environment variables as one line of JSON on stdin.
 
 import { createInterface } from 'node:readline';
-import { preloadTensorflow } from './engine/tensorflow/load-tensorflow.ts';
+import { preloadTensorflow } from '@thaw/engine/tensorflow/load-tensorflow.ts';
 
 /** Returns the complete environment, or null if the launcher exited without sending it. */
 export async function awaitLauncher(

@@ -5,7 +5,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { loadKoffi } from './load-koffi.ts';
+import { loadKoffi } from '@thaw/engine/load-koffi.ts';
 
 export interface GpuReading {
   readonly memory: { readonly usedBytes: number; readonly totalBytes: number } | null;

@@ -14,7 +14,7 @@ import type { ListedObject } from '@thaw/fetching/list-objects.ts';
 import { readRemote } from '@thaw/fetching/read-remote.ts';
 import { type BucketRoot, bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { deleteObject, isMarkedObject, writeObject } from '@thaw/fetching/write-object.ts';
-import { bucketClient } from '@thaw/trainer/comms/bucket-client.ts';
+import { bucketClient } from '@thaw/training/link/bucket-client.ts';
 import pMap from 'p-map';
 import { schemes, startFront } from './front.ts';
 

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { copyFile, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { cudaLibraryPaths } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
+import { cudaLibraryPaths } from '@thaw/engine/tensorflow/cuda-libraries.ts';
 import { unpackWheel } from '../../packages/setup/engine.mjs';
 import { cacheDirectory, engineDirectory, repositoryRoot } from '../../packages/setup/locations.mjs';
 import { withLock } from '../../packages/setup/lock.mjs';

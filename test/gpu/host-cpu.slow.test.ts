@@ -51,7 +51,7 @@ async function withoutWideSimd(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEn
 
 /**
  * Runs differ in which clips share a block, which does not affect their features. A clip's position in the block can, so each
- * frame is compared together with its offset (services/trainer/cache/block-positions.ts).
+ * frame is compared together with its offset (packages/training/cache/block-positions.ts).
  */
 const frameBytes = 24 * 24 * 3;
 

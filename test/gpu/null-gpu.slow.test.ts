@@ -8,8 +8,8 @@ import { nullGpu } from './null-gpu.ts';
 
 const faultyOps = `
 import * as tf from '@tensorflow/tfjs-core';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import { tensorflowBackend } from '@thaw/engine/tensorflow/load-tensorflow.ts';
 await createEngine({ kind: 'tensorflow', threads: 1, gpus: 1 });
 const integers = tf.ones([2, 2], 'int32');
 for (const [type, ...inputs] of [

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Check } from '@thaw/cli/doctor/check.ts';
-import { cudaLibraryPaths } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
+import { cudaLibraryPaths } from '@thaw/engine/tensorflow/cuda-libraries.ts';
 import { engineDirectory, repositoryRoot } from '../../packages/setup/locations.mjs';
 import { fetchMissing } from '../../packages/setup/parts.mjs';
 import { run, timed } from '../../packages/setup/run.mjs';

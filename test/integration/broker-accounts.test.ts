@@ -13,7 +13,7 @@ import { type BrokerUser, brokerConfig, type JobAccount, userName } from '@thaw/
 import { connectBroker } from '@thaw/coordinator/adapters/broker.ts';
 import { openEventStream } from '@thaw/coordinator/adapters/event-stream.ts';
 import { openJobKey } from '@thaw/coordinator/adapters/job-key.ts';
-import { connectNats, type NatsClient } from '@thaw/trainer/nats/nats-client.ts';
+import { connectNats, type NatsClient } from '@thaw/training/nats/nats-client.ts';
 import { type NatsServer, natsServerFile, startNatsServer } from '../support/nats-server.ts';
 
 const natsFile = natsServerFile();

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { prefixKey, weightDigests } from '@thaw/trainer/cache/prefix-key.ts';
+import { prefixKey, weightDigests } from '@thaw/training/cache/prefix-key.ts';
 import { writeClipModel } from '../support/fixtures/clip-models.ts';
 import { temporaryFolder, writeFiles } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../support/fixtures/tiny-job.ts';

@@ -23,8 +23,8 @@ import {
 } from '@thaw/coordinator/testing/builders.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { thawProto } from '@thaw/proto/load.ts';
-import { createExchange, type Exchange } from '@thaw/trainer/collective/core/exchange.ts';
-import { geometryDefaults, geometryOf } from '@thaw/trainer/collective/core/geometry.ts';
+import { createExchange, type Exchange } from '@thaw/training/collective/core/exchange.ts';
+import { geometryDefaults, geometryOf } from '@thaw/training/collective/core/geometry.ts';
 import { type SeededRandom, seededRandom } from '../sim/random.ts';
 
 const frames = 300_000;

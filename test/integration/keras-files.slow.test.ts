@@ -13,7 +13,7 @@ import { kerasOrder } from '@thaw/models/keras/keras-order.ts';
 import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { matchLayers } from '@thaw/models/keras/match-layers.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
-import { compile, execute } from '@thaw/trainer/model/execute.ts';
+import { compile, execute } from '@thaw/engine/model/execute.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { kerasPython } from '../support/keras.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';

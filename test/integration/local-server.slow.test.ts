@@ -9,8 +9,8 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { writeCertificates } from '@thaw/cli/certificates/write-certificates.ts';
 import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
-import { type ConnectionEvents, connectOnce } from '@thaw/trainer/nats/connection.ts';
-import { startLocalServer } from '@thaw/trainer/nats/local-server.ts';
+import { type ConnectionEvents, connectOnce } from '@thaw/training/nats/connection.ts';
+import { startLocalServer } from '@thaw/training/nats/local-server.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { natsServerFile } from '../support/nats-server.ts';
 

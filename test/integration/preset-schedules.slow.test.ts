@@ -1,6 +1,6 @@
 // Runs every preset through job preparation, the core's directives and the real training loop. The golden file records
 // each step's update of each layer. With SGD and a summed gradient of 1, the update equals the learning rate. The norms
-// that `auto` ranks blocks by are fixed here; services/trainer/train/step/rank-blocks.test.ts tests their measurement.
+// that `auto` ranks blocks by are fixed here; packages/training/step/rank-blocks.test.ts tests their measurement.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -21,22 +21,22 @@ import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { openImageReader } from '@thaw/tasks/modalities/images/open-reader.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
-import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';
-import { FeatureStore } from '@thaw/trainer/cache/feature-store.ts';
-import { memoryRows } from '@thaw/trainer/cache/tiers/memory-rows.ts';
-import { singleMemberGeneration } from '@thaw/trainer/collective/single-member.ts';
-import type { CommsLink } from '@thaw/trainer/comms/comms-link.ts';
-import { newBoardBuffer, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
-import { createRowSource } from '@thaw/trainer/data/row-source.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { noCheckpoints } from '@thaw/trainer/train/checkpoints/checkpoints.ts';
-import type { JobContext } from '@thaw/trainer/train/stage/job-context.ts';
-import { stageFeatures } from '@thaw/trainer/train/stage/stage-features.ts';
-import { createStages, type StageRuntime } from '@thaw/trainer/train/stage/stage-runtime.ts';
-import { trainEpoch } from '@thaw/trainer/train/step/epoch.ts';
-import { epochData } from '@thaw/trainer/train/step/epoch-data.ts';
-import type { EpochWork } from '@thaw/trainer/train/step/epoch-work.ts';
-import { createStepGradients } from '@thaw/trainer/train/step/step-gradients.ts';
+import { noFeatureCounts } from '@thaw/training/cache/feature-counts.ts';
+import { FeatureStore } from '@thaw/training/cache/feature-store.ts';
+import { memoryRows } from '@thaw/training/cache/tiers/memory-rows.ts';
+import { singleMemberGeneration } from '@thaw/training/collective/single-member.ts';
+import type { CommsLink } from '@thaw/training/link/comms-link.ts';
+import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
+import { createRowSource } from '@thaw/training/data/row-source.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import { noCheckpoints } from '@thaw/training/checkpoints/checkpoints.ts';
+import type { JobContext } from '@thaw/training/stage/job-context.ts';
+import { stageFeatures } from '@thaw/training/stage/stage-features.ts';
+import { createStages, type StageRuntime } from '@thaw/training/stage/stage-runtime.ts';
+import { trainEpoch } from '@thaw/training/step/epoch.ts';
+import { epochData } from '@thaw/training/step/epoch-data.ts';
+import type { EpochWork } from '@thaw/training/step/epoch-work.ts';
+import { createStepGradients } from '@thaw/training/step/step-gradients.ts';
 import { imageSettingsOf } from '../support/fixtures/image-settings.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../support/fixtures/tiny-job.ts';

@@ -16,8 +16,8 @@ import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { indexDataset } from '@thaw/datasets/index-dataset.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-import { bucketClient } from '@thaw/trainer/comms/bucket-client.ts';
-import { sampleFetcher } from '@thaw/trainer/comms/sample-fetcher.ts';
+import { bucketClient } from '@thaw/training/link/bucket-client.ts';
+import { sampleFetcher } from '@thaw/training/link/sample-fetcher.ts';
 import { tarFile } from '../support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 

@@ -3,11 +3,11 @@ import { it } from 'node:test';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { toFloat16 } from '@thaw/common/tensors/half-precision.ts';
-import type { FeatureSource, RowFeatureSource } from '@thaw/trainer/cache/feature-source.ts';
-import { Device, liveDeviceTensors } from '@thaw/trainer/engine/device/device.ts';
-import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
-import { residentFeatures } from '@thaw/trainer/train/device/resident-features.ts';
-import { batchOf, prepareBatches } from '@thaw/trainer/train/stage/batch-source.ts';
+import type { FeatureSource, RowFeatureSource } from '@thaw/training/cache/feature-source.ts';
+import { Device, liveDeviceTensors } from '@thaw/engine/device/device.ts';
+import { tensorflowBackend } from '@thaw/engine/tensorflow/load-tensorflow.ts';
+import { residentFeatures } from '@thaw/training/device/resident-features.ts';
+import { batchOf, prepareBatches } from '@thaw/training/stage/batch-source.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();

@@ -21,7 +21,7 @@ import { packBucket } from '@thaw/coordinator/adapters/pack-bucket.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { bucketRoot } from '@thaw/fetching/remote-root.ts';
 import { thawProto } from '@thaw/proto/load.ts';
-import { bucketClient } from '@thaw/trainer/comms/bucket-client.ts';
+import { bucketClient } from '@thaw/training/link/bucket-client.ts';
 import { featureBucket } from '@thaw/trainer/comms/feature-bucket.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { loopbackProxy } from '../support/loopback-proxy.ts';

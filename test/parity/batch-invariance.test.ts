@@ -9,8 +9,8 @@ import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const [positions, tokens] = [16, 50];

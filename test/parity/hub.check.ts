@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { emojiFiles, hubFolder, hubModels, logitsOf, openHubClassifier, pixelsOf } from '../support/hub-logits.ts';
 import { peftPython } from '../support/torch.ts';
 

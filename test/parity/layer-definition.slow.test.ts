@@ -7,7 +7,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import * as layersLibrary from '@tensorflow/tfjs-layers';
 import type { Graph } from '@thaw/graph/graph.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { registerFallbackKernels } from '../support/fallback-kernels.ts';
 import { frozenCases, type LayerCase, layerCases } from '../support/layer-cases.ts';
 import { caseValues, layerGradients, layerOutput, outputFactors } from '../support/layer-gradients.ts';

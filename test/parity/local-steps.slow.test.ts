@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { sumVectors } from '@thaw/common/wire/frames/announcement.ts';
-import { liveDeviceTensors } from '@thaw/trainer/engine/device/device.ts';
-import { stateDigest, valuesOf } from '@thaw/trainer/train/state/train-state.ts';
+import { liveDeviceTensors } from '@thaw/engine/device/device.ts';
+import { stateDigest, valuesOf } from '@thaw/training/state/train-state.ts';
 import { type Case, microBatch, type Opened, optimizers, stateDistances, using } from '../support/opened-step.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 

@@ -9,7 +9,7 @@ import { stageCuts, upcomingBoundaries } from '@thaw/graph/stages/feature-levels
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
 import { imageSettingsOf } from '../support/fixtures/image-settings.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';

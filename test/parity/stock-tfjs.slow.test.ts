@@ -15,7 +15,7 @@ import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { initialWeights } from '@thaw/graph/weights/initial-weights.ts';
 import { efficientnetB0 } from '@thaw/models/builtin/efficientnet-b0.ts';
 import { decodeWeights, type StoredWeight } from '@thaw/models/keras/weights-manifest.ts';
-import { compile, execute } from '@thaw/trainer/model/execute.ts';
+import { compile, execute } from '@thaw/engine/model/execute.ts';
 import { fc } from '../support/fast-check.ts';
 import { stockModel } from '../support/fixtures/stock-tfjs.ts';
 import { tinyGraph, tinyOutput, tinyWeights } from '../support/fixtures/tiny-graph.ts';

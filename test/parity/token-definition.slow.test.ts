@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { caseValues, layerGradients, outputFactors } from '../support/layer-gradients.ts';
 import { relativeDistance } from '../support/tensor-distance.ts';
 import { tokenCases } from '../support/token-cases.ts';

@@ -15,17 +15,17 @@ import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import type { EngineModel, StageProgram } from '@thaw/trainer/engine/engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { EngineModel, StageProgram } from '@thaw/engine/engine.ts';
 import {
   randomPixels,
   randomWeights,
   smallClasses,
   smallGraph,
   smallPreprocessing,
-} from '@thaw/trainer/testing/small-model.ts';
-import { enterStage, type TrainState } from '@thaw/trainer/train/state/train-state.ts';
-import { applyUpdate, type ReducedGradient, type UpdateRule } from '@thaw/trainer/train/state/update-rule.ts';
+} from '@thaw/training/testing/small-model.ts';
+import { enterStage, type TrainState } from '@thaw/training/state/train-state.ts';
+import { applyUpdate, type ReducedGradient, type UpdateRule } from '@thaw/training/state/update-rule.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
 import { registerFallbackKernels } from '../support/fallback-kernels.ts';
 import { imageSettingsOf } from '../support/fixtures/image-settings.ts';

@@ -2,12 +2,12 @@
 // threads. Chunks are tiny, so a few numbers span several slices and chunks.
 
 import { identity64, stateTransferStage } from '@thaw/common/wire/frames/frame.ts';
-import { type ClientSystem, collectiveClient } from '@thaw/trainer/collective/client.ts';
-import type { Collective } from '@thaw/trainer/collective/collective.ts';
-import type { GeometryOptions } from '@thaw/trainer/collective/core/geometry.ts';
-import type { FromServer, Opening, ToServer } from '@thaw/trainer/collective/messages.ts';
-import { type OpenExchange, openExchange } from '@thaw/trainer/collective/open-exchange.ts';
-import { allocate } from '@thaw/trainer/collective/shared-buffers.ts';
+import { type ClientSystem, collectiveClient } from '@thaw/training/collective/client.ts';
+import type { Collective } from '@thaw/training/collective/collective.ts';
+import type { GeometryOptions } from '@thaw/training/collective/core/geometry.ts';
+import type { FromServer, Opening, ToServer } from '@thaw/training/collective/messages.ts';
+import { type OpenExchange, openExchange } from '@thaw/training/collective/open-exchange.ts';
+import { allocate } from '@thaw/training/collective/shared-buffers.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 const smallCut: GeometryOptions = { sliceBytesMin: 48, frameBytes: 32, windowChunks: 2, maxPendingBytes: 1024 * 1024 };

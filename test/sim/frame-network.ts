@@ -1,8 +1,8 @@
 // The simulated broker and network. A published frame reaches every subscriber over an independent link, where it may
 // be lost, delayed, reordered, duplicated or corrupted, or be replayed from an earlier generation.
 
-import type { Member } from '@thaw/trainer/collective/collective.ts';
-import type { Link, Transport } from '@thaw/trainer/collective/links.ts';
+import type { Member } from '@thaw/training/collective/collective.ts';
+import type { Link, Transport } from '@thaw/training/collective/links.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 import type { World } from './world.ts';
 

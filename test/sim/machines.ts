@@ -1,15 +1,15 @@
 // The machines of simulated trainers. Trainers on one machine exchange data through shared memory, as real ones do.
 // Some have no shareable file, and a dead process's memory is readable only by those that already opened it.
 
-import type { MachineMemory, PeerMemory } from '@thaw/trainer/collective/machine-memory.ts';
-import type { MemoryFile } from '@thaw/trainer/collective/memory-file.ts';
+import type { MachineMemory, PeerMemory } from '@thaw/training/collective/machine-memory.ts';
+import type { MemoryFile } from '@thaw/training/collective/memory-file.ts';
 import {
   filePosition,
   labelIn,
   labels,
   type SharedMemory,
   stepBuffers,
-} from '@thaw/trainer/collective/shared-buffers.ts';
+} from '@thaw/training/collective/shared-buffers.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 import type { World } from './world.ts';
 

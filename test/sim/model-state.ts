@@ -6,11 +6,11 @@ import { createHash } from 'node:crypto';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
 import { noStatistics } from '@thaw/graph/stages/batch-statistics.ts';
-import type { MicroBatch, MicroBatchGradient, WeightsSnapshot } from '@thaw/trainer/engine/engine.ts';
-import { type Accumulator, observingUpdates } from '@thaw/trainer/train/accumulation/accumulator.ts';
-import type { Replica } from '@thaw/trainer/train/rounds/replica.ts';
-import type { TrainedStages, TrainingStage } from '@thaw/trainer/train/stage/training-stage.ts';
-import { allocateState } from '@thaw/trainer/train/state/state-parts.ts';
+import type { MicroBatch, MicroBatchGradient, WeightsSnapshot } from '@thaw/engine/engine.ts';
+import { type Accumulator, observingUpdates } from '@thaw/training/accumulation/accumulator.ts';
+import type { Replica } from '@thaw/training/rounds/replica.ts';
+import type { TrainedStages, TrainingStage } from '@thaw/training/stage/training-stage.ts';
+import { allocateState } from '@thaw/training/state/state-parts.ts';
 import {
   decodeState,
   encodedLength,
@@ -20,9 +20,9 @@ import {
   stateDigest,
   type TrainState,
   valuesOf,
-} from '@thaw/trainer/train/state/train-state.ts';
-import type { UpdateRule } from '@thaw/trainer/train/state/update-rule.ts';
-import { cpuStep } from '@thaw/trainer/train/step/cpu-step.ts';
+} from '@thaw/training/state/train-state.ts';
+import type { UpdateRule } from '@thaw/training/state/update-rule.ts';
+import { cpuStep } from '@thaw/training/step/cpu-step.ts';
 import type { Scenario } from './scenario.ts';
 import { computeGradient, type ShardStep, type StageTensors, source, stageTensors, wholeModel } from './small-model.ts';
 

@@ -1,7 +1,7 @@
 // TensorFlow's native 3D operations, as a reference for tests. Thaw itself builds them from 2D operations.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { OperationInput, TensorflowBackend } from '@thaw/trainer/engine/tensorflow/backend.ts';
+import type { OperationInput, TensorflowBackend } from '@thaw/engine/tensorflow/backend.ts';
 
 interface Windows {
   readonly strides: number | readonly number[];

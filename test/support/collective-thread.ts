@@ -3,9 +3,9 @@
 import { pathToFileURL } from 'node:url';
 import { MessageChannel, type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { startThread } from '@thaw/common/system/start-thread.ts';
-import { collectiveClient } from '@thaw/trainer/collective/client.ts';
-import type { Collective } from '@thaw/trainer/collective/collective.ts';
-import { type CollectiveServerOptions, startCollectiveServer } from '@thaw/trainer/collective/server.ts';
+import { collectiveClient } from '@thaw/training/collective/client.ts';
+import type { Collective } from '@thaw/training/collective/collective.ts';
+import { type CollectiveServerOptions, startCollectiveServer } from '@thaw/training/collective/server.ts';
 
 type PlainOptions = Omit<CollectiveServerOptions, 'onWaiting' | 'onRefused' | 'onFallback' | 'onSent'>;
 

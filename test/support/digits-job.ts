@@ -7,7 +7,7 @@ import { blockSize } from '@thaw/graph/block-size.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { openImageReader } from '@thaw/tasks/modalities/images/open-reader.ts';
-import { createRowSource, type RowSource } from '@thaw/trainer/data/row-source.ts';
+import { createRowSource, type RowSource } from '@thaw/training/data/row-source.ts';
 import { imageSettingsOf } from './fixtures/image-settings.ts';
 
 export interface DigitsJobOptions {

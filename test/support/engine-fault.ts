@@ -1,7 +1,7 @@
 // Injects a fault into a trainer's calls to TensorFlow, in a phase that may be too brief for another process to hit.
 
 import path from 'node:path';
-import { newBoardBuffer, type Phase, phases, progressBoard } from '@thaw/trainer/comms/progress-board.ts';
+import { newBoardBuffer, type Phase, phases, progressBoard } from '@thaw/training/link/progress-board.ts';
 import { repositoryRoot } from '../../packages/setup/locations.mjs';
 
 export interface EngineFault {

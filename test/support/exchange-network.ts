@@ -4,12 +4,12 @@
 import { addFixedPoint, sumVectors, toFixedPoint } from '@thaw/common/wire/frames/announcement.ts';
 import { decodeFrame, encodeHeader, type FrameHeader, phases } from '@thaw/common/wire/frames/frame.ts';
 import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
-import { createExchange, type Effect, type Exchange } from '@thaw/trainer/collective/core/exchange.ts';
-import { type GeometryOptions, geometryOf, sendOrder } from '@thaw/trainer/collective/core/geometry.ts';
-import { maximaOf, quantizeRange } from '@thaw/trainer/collective/core/gradient-sum.ts';
-import type { Outcome } from '@thaw/trainer/collective/core/outcome.ts';
-import type { Sending } from '@thaw/trainer/collective/core/outgoing.ts';
-import type { StepBuffers } from '@thaw/trainer/collective/core/step-record.ts';
+import { createExchange, type Effect, type Exchange } from '@thaw/training/collective/core/exchange.ts';
+import { type GeometryOptions, geometryOf, sendOrder } from '@thaw/training/collective/core/geometry.ts';
+import { maximaOf, quantizeRange } from '@thaw/training/collective/core/gradient-sum.ts';
+import type { Outcome } from '@thaw/training/collective/core/outcome.ts';
+import type { Sending } from '@thaw/training/collective/core/outgoing.ts';
+import type { StepBuffers } from '@thaw/training/collective/core/step-record.ts';
 
 export interface NetworkOptions {
   readonly members: number;

@@ -12,9 +12,9 @@ import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { decodeImage } from '@thaw/tasks/modalities/images/decoding/decode-image.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
-import { compileGraphs } from '@thaw/trainer/engine/tensorflow/compile-graph.ts';
-import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
-import { compile, execute } from '@thaw/trainer/model/execute.ts';
+import { compileGraphs } from '@thaw/engine/tensorflow/compile-graph.ts';
+import { tensorflowBackend } from '@thaw/engine/tensorflow/load-tensorflow.ts';
+import { compile, execute } from '@thaw/engine/model/execute.ts';
 import { cacheDirectory } from '../../packages/setup/locations.mjs';
 
 export const hubModels = [

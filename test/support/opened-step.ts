@@ -7,19 +7,19 @@ import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
 import { unpackMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { singleMemberCollective, singleMemberGeneration } from '@thaw/trainer/collective/single-member.ts';
+import { singleMemberCollective, singleMemberGeneration } from '@thaw/training/collective/single-member.ts';
 import {
   randomPixels,
   randomWeights,
   smallClasses,
   smallGraph,
   smallPreprocessing,
-} from '@thaw/trainer/testing/small-model.ts';
-import { deviceStep } from '@thaw/trainer/train/device/device-step.ts';
-import { enterStage, holdStatistics, stateDigest, type TrainState } from '@thaw/trainer/train/state/train-state.ts';
-import type { UpdateRule } from '@thaw/trainer/train/state/update-rule.ts';
-import { cpuStep } from '@thaw/trainer/train/step/cpu-step.ts';
-import type { TrainingStep } from '@thaw/trainer/train/step/training-step.ts';
+} from '@thaw/training/testing/small-model.ts';
+import { deviceStep } from '@thaw/training/device/device-step.ts';
+import { enterStage, holdStatistics, stateDigest, type TrainState } from '@thaw/training/state/train-state.ts';
+import type { UpdateRule } from '@thaw/training/state/update-rule.ts';
+import { cpuStep } from '@thaw/training/step/cpu-step.ts';
+import type { TrainingStep } from '@thaw/training/step/training-step.ts';
 import { relativeDistance } from './tensor-distance.ts';
 import { tensorflowOn } from './tensorflow.ts';
 

@@ -3,11 +3,11 @@
 
 import { blockSize } from '@thaw/graph/block-size.ts';
 import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
-import { maximaOf, quantizeRange } from '@thaw/trainer/collective/core/gradient-sum.ts';
-import { scaleOf } from '@thaw/trainer/collective/core/scale.ts';
-import { writeSum } from '@thaw/trainer/collective/core/vector-kernels.ts';
-import type { LossSums, StageProgram } from '@thaw/trainer/engine/engine.ts';
-import type { ReducedGradient } from '@thaw/trainer/train/state/update-rule.ts';
+import { maximaOf, quantizeRange } from '@thaw/training/collective/core/gradient-sum.ts';
+import { scaleOf } from '@thaw/training/collective/core/scale.ts';
+import { writeSum } from '@thaw/training/collective/core/vector-kernels.ts';
+import type { LossSums, StageProgram } from '@thaw/engine/engine.ts';
+import type { ReducedGradient } from '@thaw/training/state/update-rule.ts';
 
 export interface ShardBatch {
   /** [samples, height, width, 3], at most a block and at most the program's micro-batch. */

@@ -1,8 +1,8 @@
 // Opens the TensorFlow engine for tests. If setup has not built it, they are skipped with a warning, or fail in CI.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import type { Engine } from '@thaw/trainer/engine/engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { Engine } from '@thaw/engine/engine.ts';
 
 /** False when the engine is there (and open, with one thread), else the reason to skip. */
 export async function skipWithoutTensorflow(): Promise<false | string> {

@@ -52,18 +52,18 @@ export const layers: readonly (readonly string[])[] = [
   ['results'],
   ['sweep', 'terminal'],
   ['cluster'],
-  ['fetching', 'pages', 'trainer', 'operator'],
-  ['models', 'datasets'],
+  ['fetching', 'pages', 'engine'],
+  ['models', 'datasets', 'training'],
   ['plan'],
-  ['coordinator'],
   ['inference', 'api'],
+  ['coordinator', 'trainer', 'operator'],
   ['cli'],
 ];
 
-/** The only packages that may import these, so that the coordinator never loads an engine or a Kubernetes client. */
+/** The only packages that may import these, so that the coordinator never loads an engine. */
 const importers: Readonly<Record<string, readonly string[]>> = {
-  trainer: ['inference', 'cli'],
-  operator: ['cli'],
+  engine: ['training', 'trainer', 'inference', 'cli'],
+  training: ['trainer', 'inference', 'cli'],
   terminal: ['inference', 'cli'],
 };
 
@@ -116,7 +116,7 @@ function printsInstant(node: Node): boolean {
 
 const mayUseEnvironment = new Set([
   // Sets variables that the library reads when it loads.
-  'services/trainer/engine/tensorflow/load-tensorflow.ts',
+  'packages/engine/tensorflow/load-tensorflow.ts',
   // Locates the files that setup installed.
   'packages/common/environment/tensorflow-library.ts',
   'packages/common/environment/ffmpeg-program.ts',

@@ -12,11 +12,11 @@ import { toFloat16 } from '@thaw/common/tensors/half-precision.ts';
 import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
 import { writeLabelReview } from '@thaw/coordinator/output/label-review/write-review.ts';
 import { reviewedSamples } from '@thaw/tasks/probes/label-review/label-scores.ts';
-import type { Level, SampleRef } from '@thaw/trainer/cache/level.ts';
-import { pooledRows, reviewedView } from '@thaw/trainer/label-review/pooled-level.ts';
-import { poolingExtractor } from '@thaw/trainer/label-review/pooling-extractor.ts';
-import { reviewLabels } from '@thaw/trainer/label-review/review-labels.ts';
-import { aManifest, anExtractor, aStore } from '@thaw/trainer/label-review/testing/reviewed-job.ts';
+import type { Level, SampleRef } from '@thaw/training/cache/level.ts';
+import { pooledRows, reviewedView } from '@thaw/training/label-review/pooled-level.ts';
+import { poolingExtractor } from '@thaw/training/label-review/pooling-extractor.ts';
+import { reviewLabels } from '@thaw/training/label-review/review-labels.ts';
+import { aManifest, anExtractor, aStore } from '@thaw/training/label-review/testing/reviewed-job.ts';
 import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
 import { type BenchmarkOptions, inFolder, type Print } from '../../harness/benchmark.ts';
 

@@ -6,10 +6,10 @@ import path from 'node:path';
 import { plainView } from '@thaw/common/data/epoch-order.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { pixelPrint, printBytesOf } from '@thaw/tasks/evaluation/pixel-print.ts';
-import { packBlocks } from '@thaw/trainer/cache/block-positions.ts';
-import { rowsOfBlock } from '@thaw/trainer/cache/input-level.ts';
-import { copyRef, type SampleRef } from '@thaw/trainer/cache/level.ts';
-import { PrintIndex } from '@thaw/trainer/duplicates/print-index.ts';
+import { packBlocks } from '@thaw/training/cache/block-positions.ts';
+import { rowsOfBlock } from '@thaw/training/cache/input-level.ts';
+import { copyRef, type SampleRef } from '@thaw/training/cache/level.ts';
+import { PrintIndex } from '@thaw/training/duplicates/print-index.ts';
 import {
   type DigitSplit,
   digitClasses,

@@ -10,8 +10,8 @@ import { withProcess } from '@thaw/inference/process/inference-process.ts';
 import type { BlocksTrial } from '@thaw/inference/process/try-blocks.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import { addBlocks, addPredictions } from '@thaw/models/transformers/add-blocks.ts';
-import { candidateModes, tryCompiled } from '@thaw/trainer/compile-check/choose-mode.ts';
-import { worstDeviation } from '@thaw/trainer/compile-check/quantities.ts';
+import { candidateModes, tryCompiled } from '@thaw/training/compile-check/choose-mode.ts';
+import { worstDeviation } from '@thaw/training/compile-check/quantities.ts';
 import type { Verdict } from './compare-runs.ts';
 
 /** The time of the blocks that run is scaled to all of the model's. */

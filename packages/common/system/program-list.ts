@@ -7,7 +7,7 @@ export const programSources = {
   digests: '@thaw/datasets/digests/read-thread.ts',
   trainer: '@thaw/trainer/main.ts',
   comms: '@thaw/trainer/comms/worker.ts',
-  loading: '@thaw/trainer/data/loading-thread.ts',
+  loading: '@thaw/training/data/loading-thread.ts',
   trial: '@thaw/trainer/compile-check/main.ts',
   preprocessor: '@thaw/trainer/preprocessor/main.ts',
   inference: '@thaw/inference/process/main.ts',

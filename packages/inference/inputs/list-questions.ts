@@ -9,7 +9,7 @@ import { kindOf, readFile } from '@thaw/datasets/storage/mounts.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { joinQuestion } from '@thaw/tasks/modalities/texts/question-text.ts';
 import { readOriginalText } from '@thaw/tasks/modalities/texts/read-text.ts';
-import { isUnavailable } from '@thaw/trainer/data/row-source.ts';
+import { isUnavailable } from '@thaw/training/data/row-source.ts';
 import type { InputDownloads } from './input-downloads.ts';
 import type { ListFilesOptions } from './list-files.ts';
 import { type ListedFiles, listFiles, samplesIn, tableExtensions, type UnreadableName } from './list-files.ts';

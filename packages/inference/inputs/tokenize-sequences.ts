@@ -9,7 +9,7 @@ import { labelRules } from '@thaw/common/labels/label-kinds.ts';
 import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
-import { isUnavailable } from '@thaw/trainer/data/row-source.ts';
+import { isUnavailable } from '@thaw/training/data/row-source.ts';
 import type { BadSample as SkippedSample } from '../evaluation/evaluation.ts';
 import type { TrainedModel } from '../model/open-trained-model.ts';
 import type { LabeledSamples } from '../process/messages.ts';

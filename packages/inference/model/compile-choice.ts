@@ -7,7 +7,7 @@ import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
-import { chooseCompileMode } from '@thaw/trainer/compile-check/choose-mode.ts';
+import { chooseCompileMode } from '@thaw/training/compile-check/choose-mode.ts';
 import type { Lending } from '../process/borrowed-files.ts';
 import { withProcess } from '../process/inference-process.ts';
 import type { BareModel, SampleInput } from '../process/messages.ts';

@@ -10,7 +10,7 @@ import { assignGpus, availableGpu } from '@thaw/terminal/command/trainer-gpus.ts
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
-import { isCudaBuild } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
+import { isCudaBuild } from '@thaw/engine/tensorflow/cuda-libraries.ts';
 import { InvalidArgumentError, Option } from 'commander';
 import { chosenTensorflow } from '../../setup/locations.mjs';
 import { tensorflowGpu } from '../../setup/pins.mjs';

@@ -4,8 +4,8 @@
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isMountedPath } from '@thaw/datasets/storage/mounts.ts';
-import type { FileLease } from '@thaw/trainer/data/download-scheduler.ts';
-import type { SampleLease } from '@thaw/trainer/data/lease-channel.ts';
+import type { FileLease } from '@thaw/training/data/download-scheduler.ts';
+import type { SampleLease } from '@thaw/training/data/lease-channel.ts';
 import type { LeaseReply, LeaseRequest, SampleLocation } from './messages.ts';
 
 export interface Lending {

@@ -4,7 +4,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Sample } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-import type { Numbered } from '@thaw/trainer/data/request-thread.ts';
+import type { Numbered } from '@thaw/training/data/request-thread.ts';
 import type { DecodingOptions, DecodingReply } from './decoding-pool.ts';
 import { decodeViews, type LocalSample } from './read-sample-input.ts';
 

@@ -8,18 +8,18 @@ import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { samplePositions } from '@thaw/trainer/cache/block-positions.ts';
-import { prefixKey, weightDigests } from '@thaw/trainer/cache/prefix-key.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import type { EngineClass } from '@thaw/trainer/engine/engine.ts';
-import { tinyTextModel } from '@thaw/trainer/testing/prepared-tiny-job.ts';
+import { samplePositions } from '@thaw/training/cache/block-positions.ts';
+import { prefixKey, weightDigests } from '@thaw/training/cache/prefix-key.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { EngineClass } from '@thaw/engine/engine.ts';
+import { tinyTextModel } from '@thaw/training/testing/prepared-tiny-job.ts';
 import {
   randomPixels,
   randomWeights,
   smallGraph,
   smallPreprocessing,
   smallSide,
-} from '@thaw/trainer/testing/small-model.ts';
+} from '@thaw/training/testing/small-model.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { keyOf, levelOf, openEmbedder } from './embedding-runner.ts';

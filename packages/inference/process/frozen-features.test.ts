@@ -7,9 +7,9 @@ import { pooled, upToEmbedding, wholePrefix } from '@thaw/graph/embedding-output
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { decodeImage } from '@thaw/tasks/modalities/images/decoding/decode-image.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
-import type { SampleRef } from '@thaw/trainer/cache/level.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { preparedTinyJob, sentJob } from '@thaw/trainer/testing/prepared-tiny-job.ts';
+import type { SampleRef } from '@thaw/training/cache/level.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import { preparedTinyJob, sentJob } from '@thaw/training/testing/prepared-tiny-job.ts';
 import { imageSettingsOf } from '../../../test/support/fixtures/image-settings.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';

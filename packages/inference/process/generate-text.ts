@@ -8,9 +8,9 @@ import { promptTurns, withSystemPrompt } from '@thaw/tasks/modalities/texts/conv
 import { mayBeEmptyReasoning, withoutEmptyReasoning } from '@thaw/tasks/modalities/texts/empty-reasoning.ts';
 import { stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { openChatTokenizer, openTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
-import type { EngineModel } from '@thaw/trainer/engine/engine.ts';
-import { generateTokens } from '@thaw/trainer/text-generation/generate-tokens.ts';
-import { withKvCache } from '@thaw/trainer/text-generation/kv-cache.ts';
+import type { EngineModel } from '@thaw/engine/engine.ts';
+import { generateTokens } from '@thaw/engine/text-generation/generate-tokens.ts';
+import { withKvCache } from '@thaw/engine/text-generation/kv-cache.ts';
 import type { GeneratedText, Notice, TextRequest } from './messages.ts';
 
 type Notify = (notice: Notice) => void;

@@ -14,10 +14,10 @@ import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
-import { backwardLayersOf, candidateModes } from '@thaw/trainer/compile-check/choose-mode.ts';
-import type { EngineClass } from '@thaw/trainer/engine/engine.ts';
-import type { GeneratedAnswer, TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
-import { unkillableError, watchChild } from '@thaw/trainer/watchdog/watch-child.ts';
+import { backwardLayersOf, candidateModes } from '@thaw/training/compile-check/choose-mode.ts';
+import type { EngineClass } from '@thaw/engine/engine.ts';
+import type { GeneratedAnswer, TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
+import { unkillableError, watchChild } from '@thaw/engine/watchdog/watch-child.ts';
 import { fileLender, type Lending } from './borrowed-files.ts';
 import type { TimedJob } from './measure-times.ts';
 import type {

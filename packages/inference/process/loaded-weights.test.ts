@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
-import { smallGraph } from '@thaw/trainer/testing/small-model.ts';
+import { smallGraph } from '@thaw/training/testing/small-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { loadedWeights } from './request-handler.ts';
 

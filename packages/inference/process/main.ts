@@ -3,8 +3,8 @@
 // TensorFlow library writes to stderr freely, and a crash in the library kills the host process.
 
 import { writeSync } from 'node:fs';
-import { observeEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { reportActivity } from '@thaw/trainer/watchdog/report-activity.ts';
+import { observeEngine } from '@thaw/engine/create-engine.ts';
+import { reportActivity } from '@thaw/engine/watchdog/report-activity.ts';
 import { requestHandler } from './request-handler.ts';
 
 observeEngine(reportActivity(Number(process.env.THAW_ACTIVITY_DESCRIPTOR)));

@@ -12,7 +12,7 @@ import { transformerFacts } from '@thaw/models/transformers/read-config.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { withTargets } from '@thaw/tasks/tasks.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { syntheticWeights } from '../../../test/support/fixtures/synthetic-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { preparedTinyJob, sentJob } from '@thaw/trainer/testing/prepared-tiny-job.ts';
+import { preparedTinyJob, sentJob } from '@thaw/training/testing/prepared-tiny-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { measureTimes } from './measure-times.ts';

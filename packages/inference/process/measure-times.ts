@@ -15,12 +15,12 @@ import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { MeasuredStage, MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-import type { SampleRef } from '@thaw/trainer/cache/level.ts';
-import { windowsIn } from '@thaw/trainer/cache/sample-windows.ts';
-import { type JobContext, programOptions } from '@thaw/trainer/train/stage/job-context.ts';
-import { type LoadedModel, loadJobModel } from '@thaw/trainer/train/stage/load-job-model.ts';
-import { microBatchOf } from '@thaw/trainer/train/stage/micro-batch.ts';
-import { stageModel } from '@thaw/trainer/train/stage/stage-model.ts';
+import type { SampleRef } from '@thaw/training/cache/level.ts';
+import { windowsIn } from '@thaw/training/cache/sample-windows.ts';
+import { type JobContext, programOptions } from '@thaw/training/stage/job-context.ts';
+import { type LoadedModel, loadJobModel } from '@thaw/training/stage/load-job-model.ts';
+import { microBatchOf } from '@thaw/training/stage/micro-batch.ts';
+import { stageModel } from '@thaw/training/stage/stage-model.ts';
 
 /** A prepared job, with the manifest in the form that trainers fetch. */
 export interface TimedJob {

@@ -21,11 +21,11 @@ import type { MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
 import type { CutText } from '@thaw/tasks/modalities/modality.ts';
 import type { TestViews } from '@thaw/tasks/modalities/test-views.ts';
 import type { Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
-import type { SampleRef } from '@thaw/trainer/cache/level.ts';
-import type { Trial } from '@thaw/trainer/compile-check/choose-mode.ts';
-import type { EngineClass } from '@thaw/trainer/engine/engine.ts';
-import type { SamplingParams } from '@thaw/trainer/text-generation/sample-token.ts';
-import type { GeneratedAnswer, TopLogprobs } from '@thaw/trainer/text-generation/top-logprobs.ts';
+import type { SampleRef } from '@thaw/training/cache/level.ts';
+import type { Trial } from '@thaw/training/compile-check/choose-mode.ts';
+import type { EngineClass } from '@thaw/engine/engine.ts';
+import type { SamplingParams } from '@thaw/engine/text-generation/sample-token.ts';
+import type { GeneratedAnswer, TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import type { TimedJob } from './measure-times.ts';
 import type { BlocksRequest, BlocksTrial } from './try-blocks.ts';
 

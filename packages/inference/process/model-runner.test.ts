@@ -11,14 +11,14 @@ import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { argmax } from '@thaw/tasks/objectives/classification/argmax.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { atTemperature } from '@thaw/tasks/objectives/classification/temperature.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import {
   randomPixels,
   randomWeights,
   smallGraph,
   smallPreprocessing,
   smallSide,
-} from '@thaw/trainer/testing/small-model.ts';
+} from '@thaw/training/testing/small-model.ts';
 import sharp from 'sharp';
 import { imageSettingsOf } from '../../../test/support/fixtures/image-settings.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { RateRange } from '@thaw/schedule/range-test.ts';
-import { preparedTinyJob, sentJob } from '@thaw/trainer/testing/prepared-tiny-job.ts';
+import { preparedTinyJob, sentJob } from '@thaw/training/testing/prepared-tiny-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { Notice } from './messages.ts';
 import { runRangeTest } from './range-test.ts';

@@ -7,7 +7,7 @@ import { type FileRange, readSampleFile } from '@thaw/common/data/sample-file.ts
 import { BadSample, TooLong } from '@thaw/common/errors/bad-sample.ts';
 import type { Content, FullLengthRow } from '@thaw/tasks/modalities/modality.ts';
 import type { Framing } from '@thaw/tasks/modalities/test-views.ts';
-import { isUnavailable } from '@thaw/trainer/data/row-source.ts';
+import { isUnavailable } from '@thaw/training/data/row-source.ts';
 import { borrowFile } from './borrowed-files.ts';
 import type { SampleInput, SampleLocation } from './messages.ts';
 import type { SizedModels } from './sized-models.ts';

@@ -12,7 +12,7 @@ import { transformerFacts } from '@thaw/models/transformers/read-config.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { withTargets } from '@thaw/tasks/tasks.ts';
-import { randomWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-model.ts';
+import { randomWeights, smallGraph, smallPreprocessing } from '@thaw/training/testing/small-model.ts';
 import { syntheticWeights } from '../../../test/support/fixtures/synthetic-model.ts';
 import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';

@@ -7,8 +7,8 @@ import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-erro
 import type { OpenFile } from '@thaw/common/tensors/large-tensor.ts';
 import { requireUnchanged } from '@thaw/common/tensors/safetensors-file.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { isCudaBuild, passesLibraryCheck } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import { isCudaBuild, passesLibraryCheck } from '@thaw/engine/tensorflow/cuda-libraries.ts';
 import { receiveLease } from './borrowed-files.ts';
 import { type EmbeddingRunner, openEmbedder } from './embedding-runner.ts';
 import { frozenFeatures } from './frozen-features.ts';

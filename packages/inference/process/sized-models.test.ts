@@ -6,7 +6,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import { totalOf } from '@thaw/tasks/evaluation/sparse-counts.ts';
-import { tinyTextModel } from '@thaw/trainer/testing/prepared-tiny-job.ts';
+import { tinyTextModel } from '@thaw/training/testing/prepared-tiny-job.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import type { Notice, Prediction } from './messages.ts';

@@ -4,7 +4,7 @@
 import type { IncomingMessage } from 'node:http';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { defaultSampling } from '@thaw/trainer/text-generation/sample-token.ts';
+import { defaultSampling } from '@thaw/engine/text-generation/sample-token.ts';
 import { z } from 'zod';
 import { type GenerationQueue, requireCapacity } from './generation-queue.ts';
 import { errorResponse, type SendEvent, streamEvents } from './http-responses.ts';

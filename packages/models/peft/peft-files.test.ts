@@ -10,7 +10,7 @@ import { replaceHead } from '@thaw/graph/head.ts';
 import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
+import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { readPeftAdapters } from './peft-adapters.ts';
 import { writeForPeft } from './peft-files.ts';

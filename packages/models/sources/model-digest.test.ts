@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
+import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import { digestOfModel } from './model-digest.ts';
 
 test('a model digest depends on layer settings and weight values, but not on weight order', () => {

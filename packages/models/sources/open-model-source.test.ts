@@ -6,7 +6,7 @@ import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
 import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
 import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
+import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import { functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chain } from '../../../test/support/layer-cases.ts';

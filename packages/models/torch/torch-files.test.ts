@@ -6,7 +6,7 @@ import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import { replaceHead } from '@thaw/graph/head.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
+import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { syntheticTensors, timmGraph, timmModel } from '../../../test/support/synthetic-timm.ts';
 import { requireFormats } from '../require-formats.ts';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { randomWeights, smallPreprocessing } from '@thaw/trainer/testing/small-model.ts';
+import { randomWeights, smallPreprocessing } from '@thaw/training/testing/small-model.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { ImageFacts } from './family.ts';
 import { imageGraph } from './image-graph.ts';

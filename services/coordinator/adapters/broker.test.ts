@@ -4,7 +4,7 @@ import path from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection, Status } from '@nats-io/transport-node';
-import { startCollectiveServer } from '@thaw/trainer/collective/server.ts';
+import { startCollectiveServer } from '@thaw/training/collective/server.ts';
 import { assertMatches } from '../../../test/support/assert-matches.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { hangingUpServer } from '../../../test/support/loopback-server.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { hangTimeout } from '@thaw/common/failures/time-limits.ts';
 import { exitWatch } from './exit-watch.ts';
-import { newBoardBuffer, progressBoard } from './progress-board.ts';
+import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
 
 const { aloneSeconds, compilingSeconds } = hangTimeout;
 

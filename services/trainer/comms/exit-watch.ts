@@ -2,8 +2,8 @@
 // coordinator no longer watches such a trainer, whose process would otherwise hold its GPU forever.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { hangDetector } from '../watchdog/hang-detector.ts';
-import type { ProgressBoard } from './progress-board.ts';
+import { hangDetector } from '@thaw/engine/watchdog/hang-detector.ts';
+import type { ProgressBoard } from '@thaw/training/link/progress-board.ts';
 
 export interface ExitWatch {
   /** Call it when the trainer has to exit. */

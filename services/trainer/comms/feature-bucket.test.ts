@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { ServedPacks } from '@thaw/common/wire/client/feature-client.ts';
-import type { BucketClient, Locate } from './bucket-client.ts';
+import type { BucketClient, Locate } from '@thaw/training/link/bucket-client.ts';
 import { featureBucket } from './feature-bucket.ts';
 
 test("a level's packs stay readable for 20 minutes after the coordinator is lost, however long it has run", async (context) => {

@@ -5,7 +5,7 @@ import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PackLevel, PackRange } from '@thaw/common/features/pack.ts';
 import { nullIfPackIsGone, type PackStore } from '@thaw/common/features/pack-store.ts';
 import type { ServedPacks } from '@thaw/common/wire/client/feature-client.ts';
-import { type BucketClient, urlReuseMilliseconds } from './bucket-client.ts';
+import { type BucketClient, urlReuseMilliseconds } from '@thaw/training/link/bucket-client.ts';
 
 /** The number of a level's packs that are presigned in advance. The copies of 250,000 clips have half as many. */
 const presignedPacksMax = 8192;

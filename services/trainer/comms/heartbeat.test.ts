@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { activitySecondsOf } from '@thaw/results/activities.ts';
 import { heartbeat, overlappedBeatsMax, sourceWatch } from './heartbeat.ts';
-import { newBoardBuffer, progressBoard } from './progress-board.ts';
+import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
 
 test("a heartbeat contains the trainer's progress metrics, with accuracy only if available", () => {
   const activitySeconds = activitySecondsOf(() => 2.5);

@@ -1,7 +1,7 @@
 // The heartbeat that a trainer sends to its coordinator every second, with the values on its progress board.
 
 import type { ResourceSeconds } from '@thaw/results/outlook.ts';
-import type { ProgressBoard } from './progress-board.ts';
+import type { ProgressBoard } from '@thaw/training/link/progress-board.ts';
 
 export const heartbeatMilliseconds = 1000;
 

@@ -8,7 +8,7 @@ import type { RetryWindow } from '@thaw/common/wire/client/calls.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { TrainerMetrics } from '../metrics.ts';
 import type { BlobExchange } from './blobs/blob-exchange.ts';
-import { type CommsRequests, type FromComms, type ToComms, transferListOf } from './messages.ts';
+import { type CommsRequests, type FromComms, type ToComms, transferListOf } from '@thaw/training/link/messages.ts';
 import type { Session } from './session.ts';
 
 export interface RequestDependencies {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
-import { newBoardBuffer, progressBoard } from './progress-board.ts';
+import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
 import { resourceLedger } from './resource-ledger.ts';
 
 function aTrainer(context: TestContext) {

@@ -2,7 +2,7 @@
 // for the bucket while the oldest requested samples are still downloading, and a wait for decoding otherwise.
 
 import type { ResourceSeconds } from '@thaw/results/outlook.ts';
-import type { ProgressBoard } from './progress-board.ts';
+import type { ProgressBoard } from '@thaw/training/link/progress-board.ts';
 
 export interface ResourceLedger {
   /** Call this whenever the oldest requested samples start or cease to lack a file. */

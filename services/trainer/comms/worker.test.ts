@@ -16,11 +16,11 @@ import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SessionHandlers } from '@thaw/proto/gen/thaw/v1/Session.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { scriptedBroker } from '../nats/testing/scripted-broker.ts';
-import { coordinatorWith } from '../testing/loopback-coordinator.ts';
-import { downloadedTexts } from '../testing/opened-downloads.ts';
-import { commsThread } from './comms-link.ts';
-import { Superseded } from './inbox.ts';
+import { scriptedBroker } from '@thaw/training/nats/testing/scripted-broker.ts';
+import { coordinatorWith } from '@thaw/training/testing/loopback-coordinator.ts';
+import { downloadedTexts } from '@thaw/training/testing/opened-downloads.ts';
+import { commsThread } from '@thaw/training/link/comms-link.ts';
+import { Superseded } from '@thaw/training/link/inbox.ts';
 
 const bytesOf = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().encode(text);
 const identity = { name: 'trainer-0', incarnation: '00000000000000aa', isGuest: true };

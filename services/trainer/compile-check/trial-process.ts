@@ -8,9 +8,9 @@ import { awaitExit } from '@thaw/common/system/await-exit.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
-import type { InputBlock } from '../cache/input-level.ts';
-import { unkillableError, watchChild } from '../watchdog/watch-child.ts';
-import type { Trial } from './choose-mode.ts';
+import type { InputBlock } from '@thaw/training/cache/input-level.ts';
+import { unkillableError, watchChild } from '@thaw/engine/watchdog/watch-child.ts';
+import type { Trial } from '@thaw/training/compile-check/choose-mode.ts';
 
 export interface TrialRequest {
   readonly mode: CompileMode;

@@ -4,8 +4,8 @@
 import { randomBytes } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import type { Extracted } from '@thaw/proto/gen/thaw/v1/Extracted.ts';
-import type { ProgressBoard } from '../comms/progress-board.ts';
-import type { PassWork } from '../train/pass/extract-chunks.ts';
+import type { ProgressBoard } from '@thaw/training/link/progress-board.ts';
+import type { PassWork } from '@thaw/training/pass/extract-chunks.ts';
 import type { CoordinatorLink } from './coordinator-link.ts';
 
 interface ReporterOptions {

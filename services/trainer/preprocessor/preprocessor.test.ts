@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { LoadBlock } from '../cache/input-level.ts';
+import type { LoadBlock } from '@thaw/training/cache/input-level.ts';
 import { skippingFailures } from './preprocessor.ts';
 
 const failing =

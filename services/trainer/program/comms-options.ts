@@ -2,7 +2,7 @@
 
 import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
 import { requireSafeListening } from '@thaw/common/environment/listening.ts';
-import type { StartComms } from '../comms/comms-link.ts';
+import type { StartComms } from '@thaw/training/link/comms-link.ts';
 import type { Environment } from './environment.ts';
 
 /** Throws if the configured certificates are missing, and AccessDenied if the listen address needs certificates. */

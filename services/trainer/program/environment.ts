@@ -13,9 +13,9 @@ import {
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
-import type { CommsOptions } from '../comms/messages.ts';
-import type { MeshSettings } from '../nats/mesh.ts';
-import { flipBitAfter } from '../train/state/flipped-bit.ts';
+import type { CommsOptions } from '@thaw/training/link/messages.ts';
+import type { MeshSettings } from '@thaw/training/nats/mesh.ts';
+import { flipBitAfter } from '@thaw/training/state/flipped-bit.ts';
 
 /** Fraction of the available memory for cached features, unless THAW_FEATURE_BYTES is set. */
 const featureMemoryShare = 0.25;

@@ -2,7 +2,7 @@
 
 import { writeSync } from 'node:fs';
 import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { loadKoffi } from '../load-koffi.ts';
+import { loadKoffi } from '@thaw/engine/load-koffi.ts';
 import { exitStatus } from './exit-status.ts';
 
 export function killProcess({ code, message }: ThawError): void {

@@ -2,7 +2,7 @@
 
 import { type ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import type { CommsLink } from '../comms/comms-link.ts';
+import type { CommsLink } from '@thaw/training/link/comms-link.ts';
 import { exitStatus } from './exit-status.ts';
 import { awaitPodDeletion } from './signals.ts';
 

@@ -1,6 +1,6 @@
 // Handles signals and the loss of the launcher during a trainer's startup, training and shutdown.
 
-import type { CommsLink } from '../comms/comms-link.ts';
+import type { CommsLink } from '@thaw/training/link/comms-link.ts';
 import type { Environment } from './environment.ts';
 import { exitStatus } from './exit-status.ts';
 

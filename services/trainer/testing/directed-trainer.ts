@@ -18,15 +18,15 @@ import type { SyncPoint__Output } from '@thaw/proto/gen/thaw/v1/SyncPoint.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import type { ToServer } from '../collective/messages.ts';
-import { startCollectiveServer } from '../collective/server.ts';
-import { serveSingleMember } from '../collective/single-member.ts';
-import type { CommsLink } from '../comms/comms-link.ts';
-import { createInbox, type Inbox, Superseded } from '../comms/inbox.ts';
-import type { Observation } from '../comms/messages.ts';
-import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
-import { openTrainer, type TrainerOptions } from '../train/open-trainer.ts';
-import { followDirectives } from '../train/trainer.ts';
+import type { ToServer } from '@thaw/training/collective/messages.ts';
+import { startCollectiveServer } from '@thaw/training/collective/server.ts';
+import { serveSingleMember } from '@thaw/training/collective/single-member.ts';
+import type { CommsLink } from '@thaw/training/link/comms-link.ts';
+import { createInbox, type Inbox, Superseded } from '@thaw/training/link/inbox.ts';
+import type { Observation } from '@thaw/training/link/messages.ts';
+import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
+import { openTrainer, type TrainerOptions } from '../open-trainer.ts';
+import { followDirectives } from '../trainer.ts';
 
 export interface ServedJob {
   readonly welcome: Welcome__Output;

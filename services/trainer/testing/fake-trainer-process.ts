@@ -2,8 +2,8 @@
 
 import type { TestContext } from 'node:test';
 import { fakeProcess } from '@thaw/common/testing/fake-process.ts';
-import type { CommsLink } from '../comms/comms-link.ts';
-import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
+import type { CommsLink } from '@thaw/training/link/comms-link.ts';
+import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
 
 /** `isHeard` supplies the response to askToLeave(). */
 export function fakeTrainerProcess(context: TestContext, isHeard = async (): Promise<boolean> => true) {

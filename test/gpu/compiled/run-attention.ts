@@ -1,9 +1,9 @@
 // Compiles and launches each case of fused attention, as one program with its backward pass.
 
 import * as tf from '@tensorflow/tfjs-core';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { compileGraphs } from '@thaw/trainer/engine/tensorflow/compile-graph.ts';
-import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import { compileGraphs } from '@thaw/engine/tensorflow/compile-graph.ts';
+import { tensorflowBackend } from '@thaw/engine/tensorflow/load-tensorflow.ts';
 import { attentionCases } from './attention-calls.ts';
 
 const options = { kind: 'tensorflow', threads: 1, gpus: 1, compileMode: 'fusedAttention' } as const;

@@ -16,16 +16,16 @@ import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import type { EngineModel } from '@thaw/trainer/engine/engine.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { EngineModel } from '@thaw/engine/engine.ts';
+import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import {
   pooledMoments,
   type StatisticsRule,
   shardStatistics,
   updateRunningStatistics,
-} from '@thaw/trainer/train/state/batch-statistics.ts';
-import { holdStatistics, type TrainState } from '@thaw/trainer/train/state/train-state.ts';
+} from '@thaw/training/state/batch-statistics.ts';
+import { holdStatistics, type TrainState } from '@thaw/training/state/train-state.ts';
 import { kerasPython } from '../../support/keras.ts';
 import { relativeDistance } from '../../support/tensor-distance.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';

@@ -13,7 +13,7 @@ import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-import { createRowSource } from '@thaw/trainer/data/row-source.ts';
+import { createRowSource } from '@thaw/training/data/row-source.ts';
 import '@tensorflow/tfjs-backend-cpu';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { kerasPython } from '../../support/keras.ts';

@@ -9,7 +9,7 @@ import { describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import { type ClassLoss, lossesOfClasses } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { kerasPython } from '../../support/keras.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
 

@@ -9,7 +9,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
-import { compile, execute } from '@thaw/trainer/model/execute.ts';
+import { compile, execute } from '@thaw/engine/model/execute.ts';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { kerasPython } from '../../support/keras.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';

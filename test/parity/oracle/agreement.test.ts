@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
-import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { randomPixels, randomWeights, smallClasses, smallGraph } from '@thaw/trainer/testing/small-model.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import { randomPixels, randomWeights, smallClasses, smallGraph } from '@thaw/training/testing/small-model.ts';
 import { agreement, farthest } from './agreement.ts';
 import { mirrored } from './kinks.ts';
 import { type OracleWeights, oracleGradients } from './training.ts';

@@ -7,7 +7,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import type { NamedTensor } from '@thaw/common/tensors/safetensors.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
-import { compile, execute } from '@thaw/trainer/model/execute.ts';
+import { compile, execute } from '@thaw/engine/model/execute.ts';
 
 /** Tensor shapes by PyTorch name. */
 export type TorchShapes = Readonly<Record<string, readonly [dtype: string, ...shape: number[]]>>;

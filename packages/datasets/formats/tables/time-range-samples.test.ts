@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { splitNames, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import { readManifest, writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
-import { sampleKeys } from '@thaw/trainer/cache/sample-key.ts';
+import { sampleKeys } from '@thaw/training/cache/sample-key.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataset } from '../../index-dataset.ts';
 

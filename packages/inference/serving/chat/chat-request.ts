@@ -2,7 +2,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
-import { defaultSampling } from '@thaw/trainer/text-generation/sample-token.ts';
+import { defaultSampling } from '@thaw/engine/text-generation/sample-token.ts';
 import { z } from 'zod';
 import { InvalidField } from './chat-errors.ts';
 

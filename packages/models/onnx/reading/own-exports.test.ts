@@ -7,7 +7,7 @@ import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { replaceHead } from '@thaw/graph/head.ts';
 import { addLayer } from '@thaw/graph/infer.ts';
 import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
-import { randomWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-model.ts';
+import { randomWeights, smallGraph, smallPreprocessing } from '@thaw/training/testing/small-model.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { frozenCases, layerCases } from '../../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../../test/support/layer-gradients.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
+import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import type { ImageFacts } from '../family.ts';
 import { imageGraph } from '../image-graph.ts';
 import { resizePositionEmbeddings } from '../position-embeddings.ts';

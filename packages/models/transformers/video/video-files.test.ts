@@ -12,7 +12,7 @@ import { withSegments } from '@thaw/graph/segments.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
-import { randomWeights } from '@thaw/trainer/testing/small-model.ts';
+import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import { clipModelNames, writeClipModel } from '../../../../test/support/fixtures/clip-models.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { goldenFile } from '../../../../test/support/golden.ts';

@@ -7,7 +7,7 @@ import { digestOf } from '@thaw/common/data/digest.ts';
 import { connectBlobs } from '@thaw/common/wire/client/connect.ts';
 import { noBlobs } from '@thaw/coordinator/testing/no-blobs.ts';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
-import { coordinatorWith } from '../../testing/loopback-coordinator.ts';
+import { coordinatorWith } from '@thaw/training/testing/loopback-coordinator.ts';
 import { stateUploader } from './state-uploader.ts';
 
 const state = Buffer.from('state');
