@@ -8,7 +8,11 @@ import { repositoryRoot } from '../packages/setup/locations.mjs';
 const startsRuns = 'test/support/thaw-process.ts';
 /** A test that imports the file (key) starts a process whose sources are in the folders (value). */
 const starts = {
-  'packages/inference/process/inference-process.ts': ['packages/engine/', 'packages/training/', 'packages/inference/process/'],
+  'packages/inference/process/inference-process.ts': [
+    'packages/engine/',
+    'packages/training/',
+    'packages/inference/process/',
+  ],
 };
 
 /**

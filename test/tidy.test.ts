@@ -43,9 +43,11 @@ const rules: readonly Rule[] = [
       'proto/a.ts': "import '@thaw/common/b.ts';",
       'packages/common/a.ts': "import type { A } from '@thaw/trainer/b.ts';",
       'packages/common/a.test.ts': "import '@thaw/trainer/b.ts';",
+      'packages/inference/a.ts': "import '@thaw/coordinator/b.ts';",
       'cli/a.ts': "import '@thaw/trainer/b.ts';",
     },
-    expected: /^proto\/a\.ts:1: proto imports common\npackages\/common\/a\.ts:1: common imports trainer$/,
+    expected:
+      /^packages\/common\/a\.ts:1: common imports trainer\npackages\/inference\/a\.ts:1: .*\nproto\/a\.ts:1: proto imports common$/,
   },
   {
     name: 'there are no import cycles',

@@ -1,6 +1,7 @@
 // Runs a job's frozen backbone and its last stage's step under the null driver, and prints their costs. The arguments are
 // the job's folder and the compile mode.
 
+import { loadWithKoffi } from '@thaw/engine/tensorflow/library.ts';
 import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { upToEmbedding, wholePrefix } from '@thaw/graph/embedding-output.ts';
@@ -8,7 +9,6 @@ import type { CompileMode } from '@thaw/job/compilation.ts';
 import { logitLayers } from '@thaw/plan/activation-sizes.ts';
 import { gpuBackwardSeconds, gpuInferenceSeconds } from '@thaw/plan/gpu-times.ts';
 import type { PreparedStage } from '@thaw/plan/prepared-job.ts';
-import { loadWithKoffi } from '@thaw/engine/tensorflow/library.ts';
 import { countsOf } from '../../test/gpu/steady-state.ts';
 import { openStages, prepareFolder } from './prepared-step.ts';
 import type { Work } from './roofline.ts';

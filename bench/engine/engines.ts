@@ -2,13 +2,13 @@
 // MobileNetV2 at 96 x 96: the frozen prefix on a block of images, and a micro-batch forward and backward through the
 // last two blocks and through the whole model. Decoding and gradient exchange are not measured.
 
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { EngineModel } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { EngineModel } from '@thaw/engine/engine.ts';
 import { digitsJob } from '../../test/support/digits-job.ts';
 import { imageSettingsOf } from '../../test/support/fixtures/image-settings.ts';
 import type { BenchmarkOptions, Print } from '../harness/benchmark.ts';

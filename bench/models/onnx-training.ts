@@ -2,6 +2,8 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
+import type { Engine } from '@thaw/engine/engine.ts';
+import { compile, execute } from '@thaw/engine/model/execute.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
 import { initialHeadWeights, replaceHead } from '@thaw/graph/head.ts';
@@ -12,8 +14,6 @@ import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { startingWeights } from '@thaw/models/sources/pretrained-head.ts';
 import { pixelPresets } from '@thaw/tasks/modalities/images/settings.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import type { Engine } from '@thaw/engine/engine.ts';
-import { compile, execute } from '@thaw/engine/model/execute.ts';
 
 const imageCount = 2;
 const steps = 3;

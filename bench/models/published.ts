@@ -4,6 +4,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { Engine } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import { initialHeadWeights, replaceHead } from '@thaw/graph/head.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
@@ -11,8 +13,6 @@ import { startingWeights } from '@thaw/models/sources/pretrained-head.ts';
 import { readTorchConfig } from '@thaw/models/torch/read-config.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { Engine } from '@thaw/engine/engine.ts';
 import { ofTimm, writeSyntheticModel } from '../../test/support/fixtures/synthetic-family.ts';
 import {
   emojiFiles,

@@ -3,6 +3,7 @@
 
 import path from 'node:path';
 import { splitNames } from '@thaw/common/data/manifest.ts';
+import { predictWindows } from '@thaw/engine/sliding-windows.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
 import { timeContext } from '@thaw/inference/prediction/localizer.ts';
@@ -11,7 +12,6 @@ import type { Windowing } from '@thaw/tasks/modalities/modality.ts';
 import type { PredictedSegment } from '@thaw/tasks/objectives/action-detection/action-segment.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { windowsIn } from '@thaw/training/cache/sample-windows.ts';
-import { predictWindows } from '@thaw/engine/sliding-windows.ts';
 import { openFeatures } from '../harness/job-features.ts';
 
 export interface FilmFeatures {

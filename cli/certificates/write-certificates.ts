@@ -9,7 +9,7 @@ import { type Role, roles } from '@thaw/common/certificates/role.ts';
 import { messageOf, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
 import { writeAtomicWith } from '@thaw/common/system/write-file.ts';
-import { markOutputs } from '@thaw/datasets/own-outputs/output-marks.ts';
+import { markOutputs } from '@thaw/results/output-marks.ts';
 
 export interface CertificatesOptions {
   /** UID of the job that the roles are bound to, or null for any job. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import * as client from '@kubernetes/client-node';
 import { workspaceAffinity } from '@thaw/cluster/restricted-pod.ts';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { parseAllDocuments } from 'yaml';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { serveCommand } from '../commands/serve.ts';

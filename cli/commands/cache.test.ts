@@ -3,10 +3,10 @@ import { link, mkdir, mkdtemp, readdir, rm, utimes, writeFile } from 'node:fs/pr
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
 import { createStageCache } from '@thaw/coordinator/adapters/stage-cache/stage-cache.ts';
 import { resultFile, stageFolder } from '@thaw/coordinator/adapters/stage-cache/stage-folder.ts';
 import { aPlan, aStage, JobDriver } from '@thaw/coordinator/testing/builders.ts';
+import { diskBlobStore } from '@thaw/results/output-folder/blob-store.ts';
 import { writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { ageText, byteCount, cacheCommand, parseAge } from './cache.ts';

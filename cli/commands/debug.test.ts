@@ -3,7 +3,7 @@ import { mkdir, readdir, stat, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { it, type TestContext } from 'node:test';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import yauzl from 'yauzl';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { labelRules } from '@thaw/common/labels/label-kinds.ts';
+import { defaultSampling } from '@thaw/engine/text-generation/sample-token.ts';
 import { type DeviceChoice, inferenceGpusOption, prepareDevice } from '@thaw/inference/model/device-choice.ts';
 import { engineOption } from '@thaw/inference/model/engine-choice.ts';
 import { openTrainedModel } from '@thaw/inference/model/open-trained-model.ts';
@@ -15,7 +16,6 @@ import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { positiveInteger } from '@thaw/terminal/command/options.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
-import { defaultSampling } from '@thaw/engine/text-generation/sample-token.ts';
 import { Command, InvalidArgumentError } from 'commander';
 import { runChat } from '../chat/run-chat.ts';
 

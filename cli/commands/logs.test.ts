@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { appendFile, mkdir, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';

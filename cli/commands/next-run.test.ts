@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
-import { writeSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
+import { writeSavedJob } from '@thaw/plan/save-job.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { newestRunFolder, nextRunFolder } from './run.ts';

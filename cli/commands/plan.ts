@@ -12,7 +12,6 @@ import {
   secondsText,
   shortText,
 } from '@thaw/common/text/number-text.ts';
-import { type PlanSummary, planSummary, type StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import { measureJob } from '@thaw/inference/process/inference-process.ts';
 import type { ClipCost } from '@thaw/plan/clip-costs.ts';
 import { explainJob, sideEffects } from '@thaw/plan/explain-job.ts';
@@ -22,6 +21,7 @@ import { decodeSecondsOf } from '@thaw/plan/gpu-feeding.ts';
 import { gpuScaling } from '@thaw/plan/gpu-scaling.ts';
 import { gpuStepCosts, slowdownsOf } from '@thaw/plan/gpu-step-time.ts';
 import { measureDecoding } from '@thaw/plan/measure-decoding.ts';
+import type { PlanSummary, StageSummary } from '@thaw/plan/plan-summary.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { relativeSpeedOf } from '@thaw/plan/time-estimates.ts';
 import { unfreezingCost, unfreezingText } from '@thaw/plan/unfreezing-cost.ts';
@@ -50,6 +50,7 @@ import { gpuScalingLines } from '../planning/gpu-scaling-lines.ts';
 import { scaleLines, scaleSummary } from '../planning/scale-text.ts';
 import { stepTimeLines, stepTimes } from '../planning/step-times.ts';
 import { strategyLines } from '../planning/strategy-lines.ts';
+import { planSummary } from '../planning/summarize-plan.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { announceIfSlow } from '../view/announce-if-slow.ts';

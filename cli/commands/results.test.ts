@@ -4,7 +4,7 @@ import { utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { claimOutput, writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { claimOutput, writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';

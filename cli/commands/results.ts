@@ -11,14 +11,14 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { fileSize } from '@thaw/common/system/path-exists.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
-import { correctedTables } from '@thaw/coordinator/output/label-review/table-files.ts';
+import { leakLabel, mainMetric, metricText } from '@thaw/results/metric-text.ts';
 import {
   claimOutput,
   type JobMarker,
   readJobMarker,
   removePreviousModel,
-} from '@thaw/coordinator/output/output-folder.ts';
-import { leakLabel, mainMetric, metricText } from '@thaw/results/metric-text.ts';
+} from '@thaw/results/output-folder/claim-folder.ts';
+import { correctedTables } from '@thaw/results/output-folder/review-tables.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readReport } from '@thaw/results/run-files.ts';
 import { inferenceCommand } from '@thaw/tasks/tasks.ts';

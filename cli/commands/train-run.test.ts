@@ -1,15 +1,16 @@
 // Tests how a local `thaw run` applies its options and its job, with fake processes.
+
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
-import { writeSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
+import { writeSavedJob } from '@thaw/plan/save-job.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { folderWith, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';

@@ -2,9 +2,9 @@
 
 import path from 'node:path';
 import { escapesFolder } from '@thaw/common/system/leads-out.ts';
-import { refuseForeign, replacedPaths } from '@thaw/coordinator/output/output-folder.ts';
 import { runsOf } from '@thaw/coordinator/repeat/conclude-run.ts';
 import { runsToRemove } from '@thaw/job/run-names.ts';
+import { refuseForeign, replacedPaths } from '@thaw/results/output-folder/claim-folder.ts';
 import { requireWritableFolder } from '@thaw/terminal/command/local-paths.ts';
 import { protectInputs } from '@thaw/terminal/command/protect-inputs.ts';
 import type { World } from '@thaw/terminal/command/world.ts';

@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { withTemporaryFolder } from '@thaw/common/system/write-file.ts';
+import type { TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import type { Format } from '@thaw/graph/export-formats.ts';
 import { contextLengthOf } from '@thaw/graph/sequence-length.ts';
 import { chosenEngine, type EngineChoice } from '@thaw/inference/model/engine-choice.ts';
@@ -23,7 +24,6 @@ import { stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/te
 import { engineComponents, ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
 import { watchSignals } from '@thaw/terminal/command/signals.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
-import type { TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import { compareOutput, comparePrompt, type TokenDecoder } from './compare-outputs.ts';
 import type { ExportRuntime, RuntimeOutput, RuntimeRequest } from './export-runtime.ts';
 import { exportRuntimes } from './runtimes.ts';

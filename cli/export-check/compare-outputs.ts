@@ -4,9 +4,9 @@
 // there, and would miss wrong weights that still select the same tokens. Thaw therefore scores the runtime's output
 // with teacher forcing, and the top log-probabilities are compared at every position, including after a tie.
 
+import type { TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import type { Difference } from '@thaw/results/export-check.ts';
 import type { HeldOutQuestion } from '@thaw/tasks/modalities/texts/held-out-questions.ts';
-import type { TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import type { RuntimeOutput } from './export-runtime.ts';
 
 /** Rounding tolerance for a log-probability: about 2% of the probability. */

@@ -1,10 +1,10 @@
 // Interface to a third-party runtime that loads an export. The runtime applies the exported chat template and tokenizer
 // itself, as it would for its users; it never receives tokens from Thaw.
 
+import type { TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import type { Format } from '@thaw/graph/export-formats.ts';
 import type { ResultFiles } from '@thaw/results/result-files.ts';
 import type { HeldOutQuestion } from '@thaw/tasks/modalities/texts/held-out-questions.ts';
-import type { TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 
 export interface ExportRuntime {
   readonly format: Format;

@@ -10,11 +10,11 @@ import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { withTemporaryFolder } from '@thaw/common/system/write-file.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
+import { cudaLibraryPaths } from '@thaw/engine/tensorflow/cuda-libraries.ts';
 import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
 import { exampleModelSource } from '@thaw/fetching/packages/shipped.ts';
 import { hubModelFiles } from '@thaw/models/hub/hub-model.ts';
 import { nsfwMobileNet } from '@thaw/models/sources/example-model.ts';
-import { cudaLibraryPaths } from '@thaw/engine/tensorflow/cuda-libraries.ts';
 import { engineUnavailableReason } from '../../packages/setup/engine.mjs';
 import {
   cacheDirectory,

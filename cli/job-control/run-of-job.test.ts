@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { runOfJob } from './running-job.ts';

@@ -7,11 +7,11 @@ import { type CallOptions, status as grpcStatus, type requestCallback, type Serv
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { replyOf } from '@thaw/common/wire/client/calls.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
-import { isRunAlive, type JobMarker, readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
-import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
+import { isRunAlive, type JobMarker, readJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
+import { readRunAddress } from '@thaw/results/output-folder/run-address.ts';
 import { pageUrl } from '@thaw/results/page-url.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { isSweep, sweepIdentity } from '@thaw/sweep/parse-sweep.ts';

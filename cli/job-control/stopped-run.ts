@@ -1,9 +1,9 @@
 // Reads the outcome of a stopped run from its output folder: from the report if it succeeded, otherwise from the last
 // event.
 
-import type { JobMarker } from '@thaw/coordinator/output/output-folder.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
 import { leakOf, metricsIn } from '@thaw/results/metric-text.ts';
+import type { JobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readEventLines, readReport } from '@thaw/results/run-files.ts';
 import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';

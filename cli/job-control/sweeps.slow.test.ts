@@ -7,7 +7,7 @@ import { readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import type { FineTuneSweep, FineTuneSweepStatus } from '@thaw/cluster/fine-tune-sweep.ts';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import type { World } from '@thaw/terminal/command/world.ts';

@@ -2,7 +2,7 @@
 // bottleneck, and the fastest number of trainers.
 
 import { bytesText, plural, secondsText } from '@thaw/common/text/number-text.ts';
-import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.ts';
+import type { PlanSummary, StageSummary } from '@thaw/plan/plan-summary.ts';
 import { regularStages, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import {
   bestTrainers,

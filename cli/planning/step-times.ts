@@ -1,7 +1,7 @@
 // The part of `thaw plan` that estimates each stage's step time and gradient exchange by number of trainers.
 
 import { linkSpeedText, plural, secondsText } from '@thaw/common/text/number-text.ts';
-import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
+import type { PlanSummary } from '@thaw/plan/plan-summary.ts';
 import { trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
 import { type StepCost, stepTime, type Topology } from '@thaw/schedule/step-time.ts';
 import { scaleTable } from './scale-text.ts';

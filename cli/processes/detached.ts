@@ -5,7 +5,7 @@ import { open, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { failStorage } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder } from '@thaw/common/system/write-file.ts';
-import { markOutputs } from '@thaw/datasets/own-outputs/output-marks.ts';
+import { markOutputs } from '@thaw/results/output-marks.ts';
 import { watchSignals } from '@thaw/terminal/command/signals.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 

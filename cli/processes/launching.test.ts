@@ -6,7 +6,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { userName } from '@thaw/common/network/broker-config.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
 import { programsOnPath } from '../../packages/setup/testing/shell-programs.ts';

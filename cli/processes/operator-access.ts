@@ -3,7 +3,7 @@
 
 import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
-import { readToken } from '@thaw/coordinator/output/job-token.ts';
+import { readToken } from '@thaw/results/output-folder/job-token.ts';
 
 /**
  * Reads the credentials. `folder` contains the certificates, or is null without TLS. Throws if a file is unreadable.

@@ -5,7 +5,7 @@ import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';

@@ -3,7 +3,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { readJobMarker, stateOf } from '@thaw/coordinator/output/output-folder.ts';
+import { readJobMarker, stateOf } from '@thaw/results/output-folder/claim-folder.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';

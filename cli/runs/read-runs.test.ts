@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';

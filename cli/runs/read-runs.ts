@@ -3,10 +3,10 @@
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { readJobMarker, stateOf } from '@thaw/coordinator/output/output-folder.ts';
-import { readSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { decisiveFields } from '@thaw/job/job-digest.ts';
 import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
+import { readJobMarker, stateOf } from '@thaw/results/output-folder/claim-folder.ts';
+import { readSavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readEventLines } from '@thaw/results/run-files.ts';

@@ -2,8 +2,8 @@
 
 import path from 'node:path';
 import { plural, secondsText } from '@thaw/common/text/number-text.ts';
-import { readSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { leakLabel, metricTitle } from '@thaw/results/metric-text.ts';
+import { readSavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { parseSweep } from '@thaw/sweep/parse-sweep.ts';
 import { testedMetrics } from '@thaw/sweep/tested-metrics.ts';

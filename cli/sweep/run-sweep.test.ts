@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFile, readlink, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { readJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { unlimitedEpochs } from '@thaw/sweep/advance.ts';

@@ -8,16 +8,16 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { folderWith } from '@thaw/coordinator/output/job-folder.ts';
+import type { PausePoint } from '@thaw/job/job-plan.ts';
+import { mapSources } from '@thaw/job/short-form.ts';
+import { folderWith } from '@thaw/plan/job-folder.ts';
+import { leakOf, metricsIn } from '@thaw/results/metric-text.ts';
 import {
   claimOutput,
   reclaimOutput,
   requireJobMarker,
   writeJobMarker,
-} from '@thaw/coordinator/output/output-folder.ts';
-import type { PausePoint } from '@thaw/job/job-plan.ts';
-import { mapSources } from '@thaw/job/short-form.ts';
-import { leakOf, metricsIn } from '@thaw/results/metric-text.ts';
+} from '@thaw/results/output-folder/claim-folder.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { definedTest } from '@thaw/results/undefined-metrics.ts';
 import { advance, afterRun, type SweepPlan, sweepPlan, wantedRuns, withTrial } from '@thaw/sweep/advance.ts';

@@ -3,10 +3,10 @@
 
 import { existsSync } from 'node:fs';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { readSavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
 import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
+import { readSavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readEventLines } from '@thaw/results/run-files.ts';
 import { type ValidatedEpoch, validatedEpoch } from '@thaw/results/validated-epoch.ts';

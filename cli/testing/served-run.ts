@@ -6,11 +6,11 @@ import path from 'node:path';
 import type { TestContext } from 'node:test';
 import { type GrpcServer, startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
-import { writeRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
+import { writeRunAddress } from '@thaw/results/output-folder/run-address.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 
 export interface ServedRun {

@@ -1,6 +1,6 @@
 // The planning API: describes a job without training it.
 
-import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
+import type { PlanSummary } from '@thaw/plan/plan-summary.ts';
 import { type CommonOptions, startCommand } from './command.ts';
 import { type Job, withJobFile } from './job-file.ts';
 

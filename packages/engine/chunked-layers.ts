@@ -2,8 +2,8 @@
 
 import * as tf from '@tensorflow/tfjs-core';
 import { attentionScores } from '@thaw/graph/layers/attention.ts';
-import type { RunOptions } from './model/execute.ts';
 import { asRows, type Program, type runUnchanged } from './compiled-stage.ts';
+import type { RunOptions } from './model/execute.ts';
 import type { RowByRow } from './tensor-function.ts';
 
 /**

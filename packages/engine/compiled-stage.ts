@@ -17,12 +17,12 @@ import { type TensorLayout, tensorLayout } from '@thaw/graph/weights/tensor-layo
 import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
 import type { Learning, LossPositions, TargetMatcher } from '@thaw/tasks/objectives/objective.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
-import { isAffine, type Values } from './model/affine.ts';
-import { compile, type Operation, type RunLayer, type RunOptions } from './model/execute.ts';
-import { type FoldedWeights, foldWeights } from './model/folded-weights.ts';
 import type { Residency } from './device/residency.ts';
 import type { MicroBatch, StageProgramOptions } from './engine.ts';
 import { fedValues } from './fed-values.ts';
+import { isAffine, type Values } from './model/affine.ts';
+import { compile, type Operation, type RunLayer, type RunOptions } from './model/execute.ts';
+import { type FoldedWeights, foldWeights } from './model/folded-weights.ts';
 import type { Compile, Feed, FeedConstant } from './tensor-function.ts';
 
 /** What every program of a loaded model is built from. */

@@ -11,7 +11,6 @@ import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { noStatistics, statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { standardizationWeights } from '@thaw/graph/standardization.ts';
 import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
-import { compile, execute } from './model/execute.ts';
 import type { ProgramParts } from './compiled-stage.ts';
 import type { DeviceObserver } from './device/device.ts';
 import { type Residency, residencyOf } from './device/residency.ts';
@@ -26,6 +25,7 @@ import type {
 import { createGenerator } from './generator.ts';
 import { loadWasm } from './load-wasm.ts';
 import { measureMoments } from './measured-moments.ts';
+import { compile, execute } from './model/execute.ts';
 import { feedSamples } from './model-input.ts';
 import { createPrefixProgram, haveSameOperations, haveSameRegions } from './prefix-program.ts';
 import { programCache } from './program-cache.ts';

@@ -15,10 +15,10 @@ import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { withTargets } from '@thaw/tasks/tasks.ts';
-import { compile, execute } from './model/execute.ts';
 import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine } from './engine.ts';
+import { compile, execute } from './model/execute.ts';
 
 const [positions, width, heads, tokens] = [6, 8, 2, 20];
 const sizes = { blocks: 2, heads, width, inner: 12, tokens, positions, epsilon: 1e-5, labels: [] };

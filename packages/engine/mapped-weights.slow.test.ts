@@ -15,11 +15,11 @@ import { transformerFacts } from '@thaw/models/transformers/read-config.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { withTargets } from '@thaw/tasks/tasks.ts';
+import { weightDigests } from '@thaw/training/cache/prefix-key.ts';
+import { sourceWeightsIn } from '@thaw/training/stage/source-weights.ts';
 import { syntheticWeights } from '../../test/support/fixtures/synthetic-model.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../test/support/tensorflow.ts';
-import { weightDigests } from '@thaw/training/cache/prefix-key.ts';
-import { sourceWeightsIn } from '@thaw/training/stage/source-weights.ts';
 import { createEngine } from './create-engine.ts';
 
 const sequenceLength = 16;

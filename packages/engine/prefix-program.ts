@@ -6,13 +6,13 @@ import * as tf from '@tensorflow/tfjs-core';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import { compiledBlocksOf } from '@thaw/graph/stages/blocks.ts';
 import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
-import { compile, execute, type Operation } from './model/execute.ts';
-import { disposeFolded, foldWeights } from './model/folded-weights.ts';
 import { joinBoundary, splitBoundary } from './boundary-rows.ts';
 import { withChunkedAttention } from './chunked-layers.ts';
 import type { ProgramParts } from './compiled-stage.ts';
 import type { PrefixProgram, PrefixProgramOptions } from './engine.ts';
 import { fedValues } from './fed-values.ts';
+import { compile, execute, type Operation } from './model/execute.ts';
+import { disposeFolded, foldWeights } from './model/folded-weights.ts';
 import { feedSamples } from './model-input.ts';
 import type { DeviceTrace, Feed } from './tensor-function.ts';
 

@@ -7,9 +7,6 @@ import type { Call } from '@thaw/graph/layers/layer-kind.ts';
 import { bucketOf, partitionIn } from '@thaw/graph/length-buckets.ts';
 import { frozenKernels } from '@thaw/graph/weights/fed-weights.ts';
 import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
-import { type Values, weightsOf } from './model/affine.ts';
-import { dropoutMask, dropoutRate } from './model/dropout-mask.ts';
-import { compile, execute, type RunOptions } from './model/execute.ts';
 import { splitBoundary } from './boundary-rows.ts';
 import { checkpointedGradients } from './checkpointed-gradients.ts';
 import { scoredHead } from './chunked-layers.ts';
@@ -32,6 +29,9 @@ import type { DeviceGradient, Evaluated, LossSums, MicroBatch, MicroBatchGradien
 import { withTrainingRemedies } from './gpu-memory-error.ts';
 import { matchedTargets } from './matched-targets.ts';
 import { type MeasuredMoments, measureMoments } from './measured-moments.ts';
+import { type Values, weightsOf } from './model/affine.ts';
+import { dropoutMask, dropoutRate } from './model/dropout-mask.ts';
+import { compile, execute, type RunOptions } from './model/execute.ts';
 import type { StagePrefix } from './stage-prefix.ts';
 import type { DeviceTrace, Feed, FrozenMatrices, TensorFunction, UploadedInputs } from './tensor-function.ts';
 

@@ -3,13 +3,13 @@
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
-import { execute } from './model/execute.ts';
-import { disposeFolded, type FoldedWeights, foldWeights } from './model/folded-weights.ts';
 import { joinBoundary } from './boundary-rows.ts';
 import { withChunkedAttention } from './chunked-layers.ts';
 import { type Program, valuesFrom } from './compiled-stage.ts';
 import type { DeviceTensor } from './device/device.ts';
 import type { Features } from './engine.ts';
+import { execute } from './model/execute.ts';
+import { disposeFolded, type FoldedWeights, foldWeights } from './model/folded-weights.ts';
 import { feedSamples } from './model-input.ts';
 import type { TensorFunction } from './tensor-function.ts';
 

@@ -6,8 +6,6 @@ import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { LabelColumn } from '@thaw/common/labels/label.ts';
 import type { PerTokenLoss } from '@thaw/tasks/objectives/objective.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
-import { applyOutputActivation, execute, type RunOptions } from './model/execute.ts';
-import { disposeFolded } from './model/folded-weights.ts';
 import { splitBoundary } from './boundary-rows.ts';
 import { scoredHead, withChunkedAttention } from './chunked-layers.ts';
 import {
@@ -23,6 +21,8 @@ import {
 } from './compiled-stage.ts';
 import type { Features, StageProgram } from './engine.ts';
 import { matchedTargets } from './matched-targets.ts';
+import { applyOutputActivation, execute, type RunOptions } from './model/execute.ts';
+import { disposeFolded } from './model/folded-weights.ts';
 import { stageGradients } from './stage-gradients.ts';
 import { compilePrefix, type StagePrefix } from './stage-prefix.ts';
 import type { FeedConstant, TensorFunction } from './tensor-function.ts';

@@ -5,9 +5,9 @@
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
 import type { MatmulPrecision } from '@thaw/job/resolved-job.ts';
-import type { Compiler } from './model/execute.ts';
 import type { DeviceTensor } from './device/device.ts';
 import type { GraphOps } from './device/graph-ops.ts';
+import type { Compiler } from './model/execute.ts';
 import type { Node } from './tensorflow/graph.ts';
 import type { Constant } from './tensorflow/tensor-memory.ts';
 

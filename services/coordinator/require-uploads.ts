@@ -10,7 +10,7 @@ import { HubUnreachable } from '@thaw/fetching/hub/hub-listing.ts';
 import { PackageUnreachable } from '@thaw/fetching/packages/fetch-package.ts';
 import { isUploading } from '@thaw/fetching/upload-markers.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
-import type { JobText } from './output/saved-job.ts';
+import type { JobText } from '@thaw/results/output-folder/saved-job.ts';
 
 /** Throws NotUploaded if a source is missing or incomplete, and JobInvalid. */
 export async function requireUploads({ jobText, fileName, baseDir }: JobText, cacheDirectory: string): Promise<void> {

@@ -11,20 +11,27 @@ import { lowerRateSettings, settingAdvice } from '@thaw/job/corrections.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
 import { cacheWarning, requireRoomForCopies } from '@thaw/plan/feature-space.ts';
+import { jobFolder, withMovedHint } from '@thaw/plan/job-folder.ts';
 import type { PrepareOptions } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { runEstimates } from '@thaw/plan/run-estimates.ts';
+import { writeSavedJob } from '@thaw/plan/save-job.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
+import {
+  claimOutput,
+  reclaimOutput,
+  removeStates,
+  requireJobMarker,
+  writeJobMarker,
+} from '@thaw/results/output-folder/claim-folder.ts';
+import { openToken } from '@thaw/results/output-folder/job-token.ts';
+import { type JobText, readSavedJob, type SavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { checkPackBucket } from './adapters/pack-bucket.ts';
 import { restartRateFactors } from './core/stages/rate-check.ts';
 import type { JobState } from './core/state/state.ts';
-import { jobFolder, withMovedHint } from './output/job-folder.ts';
-import { openToken } from './output/job-token.ts';
 import { claimModelFolder, modelUriField } from './output/model-upload.ts';
-import { claimOutput, reclaimOutput, removeStates, requireJobMarker, writeJobMarker } from './output/output-folder.ts';
 import { saveDataset } from './output/saved-dataset.ts';
-import { type JobText, readSavedJob, type SavedJob, writeSavedJob } from './output/saved-job.ts';
 import { concludeRun } from './repeat/conclude-run.ts';
 import { withServed } from './repeat/served-model.ts';
 import { prepareRun, type RunPreparation, replaceEarlier } from './resume/prepare-run.ts';

@@ -8,8 +8,8 @@ import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { largeTensor } from '@thaw/common/tensors/large-tensor.ts';
 import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
+import { diskBlobStore } from '@thaw/results/output-folder/blob-store.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { diskBlobStore } from './adapters/blob-store.ts';
 import { storeArtifacts } from './store-artifacts.ts';
 import { aPreparedJob } from './testing/a-prepared-job.ts';
 

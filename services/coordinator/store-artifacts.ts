@@ -15,7 +15,7 @@ import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
 import { checkedTestStride } from '@thaw/job/remote-data.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import type { BlobStore } from './adapters/blob-store.ts';
+import type { BlobStore } from '@thaw/results/output-folder/blob-store.ts';
 
 export interface StoreOptions {
   readonly blobs: BlobStore;

@@ -10,6 +10,7 @@ import {
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
+import type { Engine, EngineModel } from '@thaw/engine/engine.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { FeatureWork } from '@thaw/proto/gen/thaw/v1/FeatureWork.ts';
@@ -20,15 +21,13 @@ import type { LoadBlock } from '@thaw/training/cache/input-level.ts';
 import type { SampleRef } from '@thaw/training/cache/level.ts';
 import type { Upcoming } from '@thaw/training/cache/read-ahead.ts';
 import type { Collective } from '@thaw/training/collective/collective.ts';
-import type { CommsLink } from '@thaw/training/link/comms-link.ts';
 import { labelsOf } from '@thaw/training/data/labels.ts';
 import type { NearDuplicates } from '@thaw/training/duplicates/near-duplicates.ts';
 import { scoredVideos } from '@thaw/training/duplicates/sample-matcher.ts';
 import type { PrintWork } from '@thaw/training/duplicates/sample-prints.ts';
-import type { Engine, EngineModel } from '@thaw/engine/engine.ts';
 import { poolingExtractor } from '@thaw/training/label-review/pooling-extractor.ts';
 import { reviewLabels } from '@thaw/training/label-review/review-labels.ts';
-import { completePrompts } from '@thaw/training/step/complete-prompts.ts';
+import type { CommsLink } from '@thaw/training/link/comms-link.ts';
 import { headScorer, searchRefs } from '@thaw/training/pass/head-scorer.ts';
 import { type ExtractorWork, jobExtractor, passRefs } from '@thaw/training/pass/job-extractor.ts';
 import type { JobContext } from '@thaw/training/stage/job-context.ts';
@@ -36,9 +35,15 @@ import type { StageFeaturesFactory } from '@thaw/training/stage/stage-features.t
 import { previousTaskOf, type StageRuntime, type Stages, yieldAndCheck } from '@thaw/training/stage/stage-runtime.ts';
 import type { BaselineCache } from '@thaw/training/step/baseline-cache.ts';
 import { beginStage } from '@thaw/training/step/begin-stage.ts';
+import { completePrompts } from '@thaw/training/step/complete-prompts.ts';
 import { epochData, fillFeatures, forgetFill } from '@thaw/training/step/epoch-data.ts';
 import { type Assignment, type Membership, ownedShards } from '@thaw/training/step/epoch-work.ts';
-import { beginEvaluation, type EvaluationProgress, evaluateParts, requestedBy } from '@thaw/training/step/evaluation.ts';
+import {
+  beginEvaluation,
+  type EvaluationProgress,
+  evaluateParts,
+  requestedBy,
+} from '@thaw/training/step/evaluation.ts';
 import { measureBlocks } from '@thaw/training/step/rank-blocks.ts';
 import type { Workload } from './trainer.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Registry } from 'prom-client';
 import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
+import { Registry } from 'prom-client';
 import { trainerMetrics } from './metrics.ts';
 
 /** Reads one value as Prometheus would; undefined where it is not served. */

@@ -3,9 +3,9 @@
 import { callbackCounters, callbackGauges, labeledCallbackCounter } from '@thaw/common/metrics/callback-metrics.ts';
 import type { RetryDeadline } from '@thaw/common/network/retry-deadline.ts';
 import { resources } from '@thaw/results/outlook.ts';
-import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Observation } from '@thaw/training/link/messages.ts';
 import { type BoardField, type ProgressBoard, phases } from '@thaw/training/link/progress-board.ts';
+import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { ResourceLedger } from './comms/resource-ledger.ts';
 import type { GpuMonitor } from './nvml.ts';
 

@@ -7,6 +7,9 @@ import { DigestCache } from '@thaw/common/data/digest-cache.ts';
 import { DurationCache } from '@thaw/common/data/duration-cache.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { observeEngine } from '@thaw/engine/create-engine.ts';
+import type { EngineClass } from '@thaw/engine/engine.ts';
+import { hasDevice } from '@thaw/engine/tensorflow/load-tensorflow.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { extractsFromCopies, hasRemoteData } from '@thaw/job/remote-data.ts';
 import { jobSettingsDigest } from '@thaw/job/settings-digests.ts';
@@ -15,17 +18,12 @@ import { noFeatureCounts } from '@thaw/training/cache/feature-counts.ts';
 import { openFeatureStore, originOf, type StoreOptions } from '@thaw/training/cache/open-store.ts';
 import { collectiveClient } from '@thaw/training/collective/client.ts';
 import type { Collective } from '@thaw/training/collective/collective.ts';
-import type { CommsLink } from '@thaw/training/link/comms-link.ts';
-import { agreeOnCompileMode } from './compile-check/agree-on-mode.ts';
 import { openSamples } from '@thaw/training/data/open-samples.ts';
 import type { UnreadableSample } from '@thaw/training/data/row-source.ts';
 import { SkippedSamples, withoutSkipped } from '@thaw/training/data/skipped-samples.ts';
 import { uncheckedSamples } from '@thaw/training/data/unchecked-samples.ts';
 import { nearDuplicates } from '@thaw/training/duplicates/near-duplicates.ts';
-import { observeEngine } from '@thaw/engine/create-engine.ts';
-import type { EngineClass } from '@thaw/engine/engine.ts';
-import { hasDevice } from '@thaw/engine/tensorflow/load-tensorflow.ts';
-import { jobWorkload } from './job-workload.ts';
+import type { CommsLink } from '@thaw/training/link/comms-link.ts';
 import { checkGpuMemory } from '@thaw/training/probe/memory-check.ts';
 import { runProbe } from '@thaw/training/probe/probe.ts';
 import { checkRuntime } from '@thaw/training/probe/runtime-check.ts';
@@ -35,6 +33,8 @@ import { type LoadedModel, openJobEngine, openJobLoader } from '@thaw/training/s
 import { stageFeatures } from '@thaw/training/stage/stage-features.ts';
 import { createStages } from '@thaw/training/stage/stage-runtime.ts';
 import { baselineCache } from '@thaw/training/step/baseline-cache.ts';
+import { agreeOnCompileMode } from './compile-check/agree-on-mode.ts';
+import { jobWorkload } from './job-workload.ts';
 import type { Trainer } from './trainer.ts';
 
 export interface TrainerOptions {

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it } from 'node:test';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
+import { preparedTinyJob } from '@thaw/training/testing/prepared-tiny-job.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { natsServerFile, startNatsServer } from '../../test/support/nats-server.ts';
 import { skipWithoutTensorflow } from '../../test/support/tensorflow.ts';
 import { directedTrainer, memberAt, servedJob } from './testing/directed-trainer.ts';
-import { preparedTinyJob } from '@thaw/training/testing/prepared-tiny-job.ts';
 
 const skip = await skipWithoutTensorflow();
 const steps = { firstStep: 1, epochFirstStep: 1, lastStep: 3, stageFirstStep: 1 };

@@ -11,12 +11,12 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
+import { preparedTinyJob } from '@thaw/training/testing/prepared-tiny-job.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { writeImages } from '../../test/support/fixtures/tiny-images.ts';
 import { natsServerFile, startNatsServer } from '../../test/support/nats-server.ts';
 import { skipWithoutTensorflow } from '../../test/support/tensorflow.ts';
 import { directedTrainer, memberAt, type ServedJob, servedJob } from './testing/directed-trainer.ts';
-import { preparedTinyJob } from '@thaw/training/testing/prepared-tiny-job.ts';
 
 const skip = await skipWithoutTensorflow();
 const broker = natsServerFile();

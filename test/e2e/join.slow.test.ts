@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
+import { readRunAddress } from '@thaw/results/output-folder/run-address.ts';
 import { reportIn } from '../support/determinism.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';

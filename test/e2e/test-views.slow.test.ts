@@ -5,7 +5,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { packBytes } from '@thaw/common/features/pack.ts';
-import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
+import type { PlanSummary } from '@thaw/plan/plan-summary.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { writeVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';

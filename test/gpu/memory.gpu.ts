@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
-import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
+import type { PlanSummary } from '@thaw/plan/plan-summary.ts';
 import { writeFlashClips } from '../support/fixtures/flash-clips.ts';
 import { runThaw } from '../support/thaw-process.ts';
 import { fullSizeWorkloads, largeVideoWorkload } from './full-size.ts';

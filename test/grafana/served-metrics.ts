@@ -6,9 +6,9 @@ import { blobMetrics, callMetrics, sampleMetrics } from '@thaw/coordinator/metri
 import type { Coordinator } from '@thaw/coordinator/runtime/coordinator.ts';
 import { servingMetrics } from '@thaw/inference/serving/model-server.ts';
 import { type MetricSources, operatorMetrics } from '@thaw/operator/metrics.ts';
-import type { ProgressBoard } from '@thaw/training/link/progress-board.ts';
 import type { ResourceLedger } from '@thaw/trainer/comms/resource-ledger.ts';
 import { bucketMetrics, resourceMetrics, trainerMetrics } from '@thaw/trainer/metrics.ts';
+import type { ProgressBoard } from '@thaw/training/link/progress-board.ts';
 import { Registry } from 'prom-client';
 
 /**

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { readJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { readJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { compiledProgram } from '../support/compiled-program.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';

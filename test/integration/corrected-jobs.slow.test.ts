@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
-import type { SavedJob } from '@thaw/coordinator/output/saved-job.ts';
 import { prepareStored } from '@thaw/coordinator/resume/prepare-stored.ts';
 import { changesBetween, lowerRateSettings } from '@thaw/job/corrections.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { weightsDigest } from '@thaw/results/output-folder/final-weights.ts';
+import type { SavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import type { Workload } from '../gpu/workloads.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { corpusWorkloads, openCorpus } from '../support/job-corpus.ts';

@@ -13,8 +13,8 @@ import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { createSampleService } from '@thaw/coordinator/adapters/sample-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { thawProto } from '@thaw/proto/load.ts';
-import { sampleFetcher } from '@thaw/training/link/sample-fetcher.ts';
 import { localSamples } from '@thaw/training/data/sample-reader.ts';
+import { sampleFetcher } from '@thaw/training/link/sample-fetcher.ts';
 import { downloadedTexts, openedDownloads } from '@thaw/training/testing/opened-downloads.ts';
 import { folderWith, writeFiles } from '../support/fixtures/temporary-folder.ts';
 

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { liveDeviceTensors } from '@thaw/engine/device/device.ts';
 import type { Optimizer } from '@thaw/schedule/resolved-stage.ts';
+import type { Accumulator } from '@thaw/training/accumulation/accumulator.ts';
 import type { StepResult } from '@thaw/training/collective/collective.ts';
 import { scaleOf } from '@thaw/training/collective/core/scale.ts';
-import { liveDeviceTensors } from '@thaw/engine/device/device.ts';
-import type { Accumulator } from '@thaw/training/accumulation/accumulator.ts';
 import { decodeState, stateDigest, valuesOf } from '@thaw/training/state/train-state.ts';
 import { type Case, microBatch, type Opened, optimizers, stateDistances, using } from '../support/opened-step.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';

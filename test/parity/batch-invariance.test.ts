@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import { bert } from '@thaw/models/transformers/families/bert.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
 import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 

@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import { builtinNames, smallestImage } from '@thaw/graph/builtin-models.ts';
 import { type HeadLayer, replaceHead } from '@thaw/graph/head.ts';
@@ -12,7 +13,6 @@ import { architectureOf } from '@thaw/models/builtin/architectures.ts';
 import { classifierCut } from '@thaw/models/sources/classifier-cut.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { deviceDropout } from '@thaw/engine/device/device-dropout.ts';
+import { dropoutMask } from '@thaw/engine/model/dropout-mask.ts';
 import { compileGraphs } from '@thaw/engine/tensorflow/compile-graph.ts';
 import { tensorflowBackend } from '@thaw/engine/tensorflow/load-tensorflow.ts';
-import { dropoutMask } from '@thaw/engine/model/dropout-mask.ts';
+import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { skipWithoutTensorflow, tensorflowOn } from '../support/tensorflow.ts';
 
 const masks = [

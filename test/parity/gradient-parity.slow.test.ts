@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
-import { layerKinds } from '@thaw/graph/layers/layers.ts';
 import { createEngine } from '@thaw/engine/create-engine.ts';
 import { runEagerly } from '@thaw/engine/tensor-function.ts';
 import { compileGraphs } from '@thaw/engine/tensorflow/compile-graph.ts';
 import { tensorflowBackend } from '@thaw/engine/tensorflow/load-tensorflow.ts';
+import { layerKinds } from '@thaw/graph/layers/layers.ts';
 import { clipCases, frozenClipCases } from '../support/clip-cases.ts';
 import { batchCases, frozenCases, type LayerCase, layerCases } from '../support/layer-cases.ts';
 import { layerGradients, layerOutput } from '../support/layer-gradients.ts';

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import type { TextFacts } from '@thaw/models/transformers/family.ts';
 import { configWithPooling } from '@thaw/models/transformers/pooling-block.ts';
 import { transformerFacts } from '@thaw/models/transformers/read-config.ts';
@@ -10,7 +11,6 @@ import { transformerWeights } from '@thaw/models/transformers/read-weights.ts';
 import { originName } from '@thaw/models/transformers/tensor-names.ts';
 import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { originTensors } from '@thaw/models/transformers/write-weights.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
 import { caseValues, layerOutput } from '../support/layer-gradients.ts';
 
 const bert = { hidden_size: 8, intermediate_size: 4, num_hidden_layers: 1, num_attention_heads: 2 };

@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import type { Partition } from '@thaw/graph/graph.ts';
 import { stageCuts, upcomingBoundaries } from '@thaw/graph/stages/feature-levels.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
 import { imageSettingsOf } from '../support/fixtures/image-settings.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';

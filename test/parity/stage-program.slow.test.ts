@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { Engine, EngineModel, StageProgram } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { Engine, EngineModel, StageProgram } from '@thaw/engine/engine.ts';
 import { randomPixels, randomWeights, smallGraph, smallPreprocessing } from '@thaw/training/testing/small-model.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
 import { imageSettingsOf } from '../support/fixtures/image-settings.ts';

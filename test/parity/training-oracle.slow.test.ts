@@ -8,6 +8,8 @@ import { epochOrder, microBatchRows } from '@thaw/common/data/epoch-order.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { EngineModel, StageProgram } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import type { WeightRole } from '@thaw/graph/layers/layer.ts';
@@ -15,8 +17,8 @@ import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { EngineModel, StageProgram } from '@thaw/engine/engine.ts';
+import { enterStage, type TrainState } from '@thaw/training/state/train-state.ts';
+import { applyUpdate, type ReducedGradient, type UpdateRule } from '@thaw/training/state/update-rule.ts';
 import {
   randomPixels,
   randomWeights,
@@ -24,8 +26,6 @@ import {
   smallGraph,
   smallPreprocessing,
 } from '@thaw/training/testing/small-model.ts';
-import { enterStage, type TrainState } from '@thaw/training/state/train-state.ts';
-import { applyUpdate, type ReducedGradient, type UpdateRule } from '@thaw/training/state/update-rule.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
 import { registerFallbackKernels } from '../support/fallback-kernels.ts';
 import { imageSettingsOf } from '../support/fixtures/image-settings.ts';

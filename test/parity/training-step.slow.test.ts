@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
 import { liveDeviceTensors } from '@thaw/engine/device/device.ts';
-import { smallGraph } from '@thaw/training/testing/small-model.ts';
+import { cutPointsOf } from '@thaw/graph/stages/blocks.ts';
 import { invalidStatistics } from '@thaw/training/state/batch-statistics.ts';
 import { encodeState, stateDigest, valuesOf } from '@thaw/training/state/train-state.ts';
 import { averagesOf } from '@thaw/training/state/weight-averages.ts';
+import { smallGraph } from '@thaw/training/testing/small-model.ts';
 import { type Case, microBatch, optimizers, stateDistances, using } from '../support/opened-step.ts';
 import { relativeDistance } from '../support/tensor-distance.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';

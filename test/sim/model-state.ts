@@ -4,9 +4,9 @@
 
 import { createHash } from 'node:crypto';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { MicroBatch, MicroBatchGradient, WeightsSnapshot } from '@thaw/engine/engine.ts';
 import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
 import { noStatistics } from '@thaw/graph/stages/batch-statistics.ts';
-import type { MicroBatch, MicroBatchGradient, WeightsSnapshot } from '@thaw/engine/engine.ts';
 import { type Accumulator, observingUpdates } from '@thaw/training/accumulation/accumulator.ts';
 import type { Replica } from '@thaw/training/rounds/replica.ts';
 import type { TrainedStages, TrainingStage } from '@thaw/training/stage/training-stage.ts';

@@ -2,9 +2,9 @@
 // virtual time and fail as the real client's do.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { TrainerLink } from '@thaw/trainer/trainer.ts';
 import { type Inbox, Superseded } from '@thaw/training/link/inbox.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
-import type { TrainerLink } from '@thaw/trainer/trainer.ts';
 import type { TrainerProcess } from './trainer-process.ts';
 
 const attemptsMax = 5;

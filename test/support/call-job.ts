@@ -4,8 +4,8 @@ import type { CallOptions, requestCallback } from '@grpc/grpc-js';
 import { callCoordinator } from '@thaw/cli/job-control/running-job.ts';
 import { operatorAccess } from '@thaw/cli/processes/operator-access.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
-import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { readRunAddress } from '@thaw/results/output-folder/run-address.ts';
 
 type Call = (
   jobs: ReturnType<typeof connectJobs>,

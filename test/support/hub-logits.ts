@@ -4,6 +4,9 @@ import { mkdir, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import * as tf from '@tensorflow/tfjs-core';
 import { exampleEmoji } from '@thaw/datasets/examples/emoji.ts';
+import { compile, execute } from '@thaw/engine/model/execute.ts';
+import { compileGraphs } from '@thaw/engine/tensorflow/compile-graph.ts';
+import { tensorflowBackend } from '@thaw/engine/tensorflow/load-tensorflow.ts';
 import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { hubModelFiles } from '@thaw/models/hub/hub-model.ts';
@@ -12,9 +15,6 @@ import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { decodeImage } from '@thaw/tasks/modalities/images/decoding/decode-image.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
-import { compileGraphs } from '@thaw/engine/tensorflow/compile-graph.ts';
-import { tensorflowBackend } from '@thaw/engine/tensorflow/load-tensorflow.ts';
-import { compile, execute } from '@thaw/engine/model/execute.ts';
 import { cacheDirectory } from '../../packages/setup/locations.mjs';
 
 export const hubModels = [

@@ -4,12 +4,12 @@
 import * as tf from '@tensorflow/tfjs-core';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
-import type { Graph } from '@thaw/graph/graph.ts';
-import type { WeightSpec } from '@thaw/graph/layers/layer.ts';
 import { batchMoments } from '@thaw/engine/measured-moments.ts';
-import { type Feed, runEagerly } from '@thaw/engine/tensor-function.ts';
 import { dropoutMask } from '@thaw/engine/model/dropout-mask.ts';
 import { compile, execute, type Operation } from '@thaw/engine/model/execute.ts';
+import { type Feed, runEagerly } from '@thaw/engine/tensor-function.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import type { WeightSpec } from '@thaw/graph/layers/layer.ts';
 import type { LayerCase } from './layer-cases.ts';
 
 const batch = 3;

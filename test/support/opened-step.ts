@@ -8,6 +8,11 @@ import { unpackMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { singleMemberCollective, singleMemberGeneration } from '@thaw/training/collective/single-member.ts';
+import { deviceStep } from '@thaw/training/device/device-step.ts';
+import { enterStage, holdStatistics, stateDigest, type TrainState } from '@thaw/training/state/train-state.ts';
+import type { UpdateRule } from '@thaw/training/state/update-rule.ts';
+import { cpuStep } from '@thaw/training/step/cpu-step.ts';
+import type { TrainingStep } from '@thaw/training/step/training-step.ts';
 import {
   randomPixels,
   randomWeights,
@@ -15,11 +20,6 @@ import {
   smallGraph,
   smallPreprocessing,
 } from '@thaw/training/testing/small-model.ts';
-import { deviceStep } from '@thaw/training/device/device-step.ts';
-import { enterStage, holdStatistics, stateDigest, type TrainState } from '@thaw/training/state/train-state.ts';
-import type { UpdateRule } from '@thaw/training/state/update-rule.ts';
-import { cpuStep } from '@thaw/training/step/cpu-step.ts';
-import type { TrainingStep } from '@thaw/training/step/training-step.ts';
 import { relativeDistance } from './tensor-distance.ts';
 import { tensorflowOn } from './tensorflow.ts';
 

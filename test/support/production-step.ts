@@ -1,12 +1,12 @@
 // A production training step in one process: frozen-prefix features, per-shard gradients, quantization with a shared
 // scale, summation and the update.
 
+import type { LossSums, StageProgram } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { maximaOf, quantizeRange } from '@thaw/training/collective/core/gradient-sum.ts';
 import { scaleOf } from '@thaw/training/collective/core/scale.ts';
 import { writeSum } from '@thaw/training/collective/core/vector-kernels.ts';
-import type { LossSums, StageProgram } from '@thaw/engine/engine.ts';
 import type { ReducedGradient } from '@thaw/training/state/update-rule.ts';
 
 export interface ShardBatch {

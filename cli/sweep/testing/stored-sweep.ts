@@ -2,7 +2,7 @@
 
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import type { Trial } from '@thaw/sweep/compare-trials.ts';
 import { stringify } from 'yaml';

@@ -2,8 +2,8 @@
 
 import path from 'node:path';
 import { fileSize } from '@thaw/common/system/path-exists.ts';
+import { digestOfFile, markUnedited, type OutputKind, readMarks } from '@thaw/results/output-marks.ts';
 import { disk } from '../storage/disk.ts';
-import { digestOfFile, markUnedited, type OutputKind, readMarks } from './output-marks.ts';
 import { signedFile, signedKind } from './output-signatures.ts';
 
 /**

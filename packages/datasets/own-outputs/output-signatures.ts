@@ -3,8 +3,8 @@
 
 import path from 'node:path';
 import { taskNames } from '@thaw/common/task-names.ts';
+import type { OutputKind } from '@thaw/results/output-marks.ts';
 import type { Storage } from '../storage/storage.ts';
-import type { OutputKind } from './output-marks.ts';
 
 /** Temporary files, journals, a part's errors, the debug archive and the GPU report. */
 export const outputName =

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { markOutputs, markUnedited, type OutputKind } from '@thaw/results/output-marks.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { DataPath } from '../formats/data-path.ts';
 import { filesBelow } from '../formats/shared/find-file.ts';
-import { markOutputs, markUnedited, type OutputKind } from './output-marks.ts';
 
 type Files = Record<string, string>;
 const classes = { 'cat/a.png': '', 'dog/b.png': '' };

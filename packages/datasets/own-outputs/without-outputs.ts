@@ -6,11 +6,11 @@ import path from 'node:path';
 import { TextList } from '@thaw/common/data/columns.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { drawingsMarkName } from '@thaw/results/migration/unmarked-outputs.ts';
+import { marksName, type OutputKind, parseMarks } from '@thaw/results/output-marks.ts';
 import { modalities } from '@thaw/tasks/tasks.ts';
 import { isMetadataFile } from '../formats/accounting/metadata.ts';
 import { storageOf } from '../storage/mounts.ts';
 import type { FolderListing, WalkedFolder } from '../storage/storage.ts';
-import { marksName, type OutputKind, parseMarks } from './output-marks.ts';
 import { outputName, signedFile, signedKind } from './output-signatures.ts';
 
 export interface DatasetListing extends FolderListing {

@@ -7,10 +7,10 @@ import { TextList } from '@thaw/common/data/columns.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { compareNames } from '@thaw/common/text/compare-names.ts';
+import { isOutputTrace } from '@thaw/results/output-marks.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { withReader } from '@thaw/tasks/modalities/read-content.ts';
 import { settledMilliseconds } from '../digests/digest-files.ts';
-import { isOutputTrace } from '../own-outputs/output-marks.ts';
 import { type Entry, isSystemEntry, type Storage, type WalkedFolder, type WalkOptions } from './storage.ts';
 
 const { jobMark } = resultFiles('');

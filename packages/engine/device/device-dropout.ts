@@ -6,8 +6,8 @@ import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import type { Call } from '@thaw/graph/layers/layer-kind.ts';
 import { kindOf } from '@thaw/graph/layers/layers.ts';
-import { dropoutKey, dropoutRate, dropoutThreshold } from '../model/dropout-mask.ts';
 import type { MicroBatch } from '../engine.ts';
+import { dropoutKey, dropoutRate, dropoutThreshold } from '../model/dropout-mask.ts';
 import type { DeviceTrace } from '../tensor-function.ts';
 import type { Node } from '../tensorflow/graph.ts';
 

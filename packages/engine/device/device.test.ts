@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { skipWithoutTensorflow, tensorflowOn } from '../../../test/support/tensorflow.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
+import { skipWithoutTensorflow, tensorflowOn } from '../../../test/support/tensorflow.ts';
 import { tensorflowBackend } from '../tensorflow/load-tensorflow.ts';
 import { type Device, disposeAll } from './device.ts';
 import { deviceKernel } from './device-kernel.ts';

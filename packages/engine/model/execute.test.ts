@@ -3,9 +3,9 @@ import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import type { Graph } from '@thaw/graph/graph.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
+import { randomPixels, randomWeights, smallGraph, smallSide } from '@thaw/training/testing/small-model.ts';
 import { createEngine } from '../create-engine.ts';
 import { type Compile, runEagerly } from '../tensor-function.ts';
-import { randomPixels, randomWeights, smallGraph, smallSide } from '@thaw/training/testing/small-model.ts';
 import { applyOutputActivation, compile, execute, type Operation, type RunOptions } from './execute.ts';
 import { disposeFolded, foldWeights } from './folded-weights.ts';
 

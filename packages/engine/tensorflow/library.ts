@@ -4,8 +4,8 @@
 import { promisify } from 'node:util';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { copyBytes } from '@thaw/common/system/copy-bytes.ts';
-import { type Koffi, loadKoffi } from '../load-koffi.ts';
 import { gpuMemoryError } from '../gpu-memory-error.ts';
+import { type Koffi, loadKoffi } from '../load-koffi.ts';
 
 /** Address of a TF_Graph, TF_Operation, TF_Tensor and so on. */
 export type Pointer = bigint;

@@ -4,13 +4,13 @@
 import { type EngineKind, installedImage } from '@thaw/common/environment/installed-image.ts';
 import { isTensorflowAvailable, tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { isCudaBuild } from '@thaw/engine/tensorflow/cuda-libraries.ts';
 import { loaderEnvironment } from '@thaw/tasks/modalities/loader-layout.ts';
 import { engineComponents, ensureComponents } from '@thaw/terminal/command/ensure-components.ts';
 import { assignGpus, availableGpu } from '@thaw/terminal/command/trainer-gpus.ts';
 import type { World } from '@thaw/terminal/command/world.ts';
 import { plainText } from '@thaw/terminal/display-width.ts';
 import { writeText } from '@thaw/terminal/write-text.ts';
-import { isCudaBuild } from '@thaw/engine/tensorflow/cuda-libraries.ts';
 import { InvalidArgumentError, Option } from 'commander';
 import { chosenTensorflow } from '../../setup/locations.mjs';
 import { tensorflowGpu } from '../../setup/pins.mjs';

@@ -1,9 +1,9 @@
 // Opens a trained model for export to other formats.
 
 import { pathExists } from '@thaw/common/system/path-exists.ts';
-import { weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
 import { withoutPackedAttention } from '@thaw/graph/packed-attention.ts';
 import type { ExportableModel } from '@thaw/models/exportable-model.ts';
+import { weightsDigest } from '@thaw/results/output-folder/final-weights.ts';
 import { readJsonFile } from '@thaw/results/read-json-file.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { z } from 'zod';

@@ -3,7 +3,7 @@ import { cp, mkdir, mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/p
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { writeJobMarker } from '@thaw/coordinator/output/output-folder.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { openForExport } from './open-for-export.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it } from 'node:test';
-import { readMarks } from '@thaw/datasets/own-outputs/output-marks.ts';
+import { readMarks } from '@thaw/results/output-marks.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { claimDrawings } from './drawing-folders.ts';

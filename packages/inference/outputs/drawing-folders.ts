@@ -3,8 +3,8 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { markOutputs, readMarks } from '@thaw/datasets/own-outputs/output-marks.ts';
 import { drawingsMarkName, unmarkedMask } from '@thaw/results/migration/unmarked-outputs.ts';
+import { markOutputs, readMarks } from '@thaw/results/output-marks.ts';
 import { isForeignFile } from '@thaw/terminal/command/local-paths.ts';
 import type { Destination } from '@thaw/terminal/command/protect-inputs.ts';
 

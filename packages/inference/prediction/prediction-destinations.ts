@@ -3,8 +3,8 @@
 import path from 'node:path';
 import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { fileSize } from '@thaw/common/system/path-exists.ts';
-import { isUnedited } from '@thaw/datasets/own-outputs/output-marks.ts';
 import { mountedPath } from '@thaw/datasets/storage/mounts.ts';
+import { isUnedited } from '@thaw/results/output-marks.ts';
 import { isDevice } from '@thaw/terminal/command/local-paths.ts';
 import type { Destination } from '@thaw/terminal/command/protect-inputs.ts';
 import type { InferenceContext } from '../inference-context.ts';

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { contentOf, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { EngineClass } from '@thaw/engine/engine.ts';
 import { type EmbeddingSpec, lastTokenStates, upToEmbedding, wholePrefix } from '@thaw/graph/embedding-output.ts';
 import { partitionFor } from '@thaw/graph/stages/partition.ts';
 import { imageModality } from '@thaw/tasks/modalities/images/images.ts';
@@ -10,8 +12,6 @@ import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { samplePositions } from '@thaw/training/cache/block-positions.ts';
 import { prefixKey, weightDigests } from '@thaw/training/cache/prefix-key.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { EngineClass } from '@thaw/engine/engine.ts';
 import { tinyTextModel } from '@thaw/training/testing/prepared-tiny-job.ts';
 import {
   randomPixels,

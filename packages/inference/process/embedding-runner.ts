@@ -8,6 +8,8 @@ import type { TimeRange } from '@thaw/common/data/manifest.ts';
 import { contentOf, readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import { plainSampleKey } from '@thaw/common/features/pack.ts';
 import { tensorDigest, weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { EngineClass, PrefixProgram } from '@thaw/engine/engine.ts';
 import {
   type EmbeddingSpec,
   embeddingDimension,
@@ -25,8 +27,6 @@ import { type EmbeddingCache, embeddingCache } from '@thaw/training/cache/embedd
 import type { Level } from '@thaw/training/cache/level.ts';
 import { prefixKey } from '@thaw/training/cache/prefix-key.ts';
 import { type Semaphore, semaphore } from '@thaw/training/data/semaphore.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { EngineClass, PrefixProgram } from '@thaw/engine/engine.ts';
 import type { Embedded, EmbeddingModel, SampleInput } from './messages.ts';
 import { withContent } from './read-sample-input.ts';
 import { openSizedModels, type SizedModels } from './sized-models.ts';

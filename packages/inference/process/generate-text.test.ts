@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { ChatSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import type { EngineModel } from '@thaw/engine/engine.ts';
+import type { ChatSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { fc } from '../../../test/support/fast-check.ts';
 import { folderWith } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';

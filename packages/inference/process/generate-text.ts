@@ -2,15 +2,15 @@
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import type { EngineModel } from '@thaw/engine/engine.ts';
+import { generateTokens } from '@thaw/engine/text-generation/generate-tokens.ts';
+import { withKvCache } from '@thaw/engine/text-generation/kv-cache.ts';
 import { contextLengthOf } from '@thaw/graph/sequence-length.ts';
 import { chatPromptTokens } from '@thaw/tasks/modalities/texts/chat-prompt.ts';
 import { promptTurns, withSystemPrompt } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { mayBeEmptyReasoning, withoutEmptyReasoning } from '@thaw/tasks/modalities/texts/empty-reasoning.ts';
 import { stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { openChatTokenizer, openTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
-import type { EngineModel } from '@thaw/engine/engine.ts';
-import { generateTokens } from '@thaw/engine/text-generation/generate-tokens.ts';
-import { withKvCache } from '@thaw/engine/text-generation/kv-cache.ts';
 import type { GeneratedText, Notice, TextRequest } from './messages.ts';
 
 type Notify = (notice: Notice) => void;

@@ -11,13 +11,13 @@ import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
 import { watchOomKills } from '@thaw/common/system/oom-kills.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import type { EngineClass } from '@thaw/engine/engine.ts';
+import type { GeneratedAnswer, TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
+import { unkillableError, watchChild } from '@thaw/engine/watchdog/watch-child.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
 import { backwardLayersOf, candidateModes } from '@thaw/training/compile-check/choose-mode.ts';
-import type { EngineClass } from '@thaw/engine/engine.ts';
-import type { GeneratedAnswer, TopLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
-import { unkillableError, watchChild } from '@thaw/engine/watchdog/watch-child.ts';
 import { fileLender, type Lending } from './borrowed-files.ts';
 import type { TimedJob } from './measure-times.ts';
 import type {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BadSample, TooFewFrames } from '@thaw/common/errors/bad-sample.ts';
-import type { RowReader, Sample } from '@thaw/tasks/modalities/modality.ts';
 import type { StageProgram } from '@thaw/engine/engine.ts';
 import { predictWindows } from '@thaw/engine/sliding-windows.ts';
+import type { RowReader, Sample } from '@thaw/tasks/modalities/modality.ts';
 import { predictLongSample } from './long-samples.ts';
 import type { Notice } from './messages.ts';
 import { predictLong, prepareLong } from './model-runner.ts';

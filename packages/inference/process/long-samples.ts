@@ -3,8 +3,8 @@
 // output from the part whose center is nearest.
 
 import { BadSample, TooFewFrames } from '@thaw/common/errors/bad-sample.ts';
-import type { Content, RowReader, Sample, Windowing } from '@thaw/tasks/modalities/modality.ts';
 import { predictWindows } from '@thaw/engine/sliding-windows.ts';
+import type { Content, RowReader, Sample, Windowing } from '@thaw/tasks/modalities/modality.ts';
 import type { UndecodedRange } from './messages.ts';
 import type { SizedModel } from './sized-models.ts';
 import { windowBatches } from './window-batches.ts';

@@ -10,11 +10,11 @@ import {
 } from '@thaw/common/tensors/large-tensor.ts';
 import { engineAlignment } from '@thaw/common/tensors/safetensors.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
-import type { Graph } from '@thaw/graph/graph.ts';
-import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 import { mappedBytes } from '@thaw/engine/mapped-bytes.ts';
 import { cpuFeatures } from '@thaw/engine/tensorflow/cpu-features.ts';
 import { isFusedTransposeExact } from '@thaw/engine/tensorflow/transposed-matrices.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
+import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 import { warnParent } from './process-warnings.ts';
 
 export interface MappedWeights {

@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import { addSparse, sparseOf } from '@thaw/tasks/evaluation/sparse-counts.ts';
@@ -11,7 +12,6 @@ import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { argmax } from '@thaw/tasks/objectives/classification/argmax.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { atTemperature } from '@thaw/tasks/objectives/classification/temperature.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
 import {
   randomPixels,
   randomWeights,

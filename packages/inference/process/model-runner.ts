@@ -2,6 +2,11 @@
 // outputs are bitwise identical to those of evaluation during training, except for the last digits of a text that is
 // shorter than the training length. There is no augmentation or dropout.
 
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { EngineClass, StageProgram } from '@thaw/engine/engine.ts';
+import { predictWindows } from '@thaw/engine/sliding-windows.ts';
+import { withKvCache } from '@thaw/engine/text-generation/kv-cache.ts';
+import { type GeneratedAnswer, type TopLogprobs, topLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import { textsPerBatch } from '@thaw/graph/length-buckets.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { FullLengthRow, Windowing } from '@thaw/tasks/modalities/modality.ts';
@@ -9,11 +14,6 @@ import { framingsOf, meanOutputs } from '@thaw/tasks/modalities/test-views.ts';
 import { atTemperature } from '@thaw/tasks/objectives/classification/temperature.ts';
 import { isBlank } from '@thaw/tasks/objectives/classification/unknown.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { EngineClass, StageProgram } from '@thaw/engine/engine.ts';
-import { predictWindows } from '@thaw/engine/sliding-windows.ts';
-import { withKvCache } from '@thaw/engine/text-generation/kv-cache.ts';
-import { type GeneratedAnswer, type TopLogprobs, topLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
 import { decodingPool } from './decoding-pool.ts';
 import { evaluateSamples } from './evaluate-samples.ts';
 import { textGenerator } from './generate-text.ts';

@@ -8,10 +8,10 @@ import { type RangeRecord, type RateRange, rangeRateAt, rangeRecord } from '@tha
 import { stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { noFeatureCounts } from '@thaw/training/cache/feature-counts.ts';
 import { openFeatureStore } from '@thaw/training/cache/open-store.ts';
+import { noCheckpoints } from '@thaw/training/checkpoints/checkpoints.ts';
 import { tensorSetOf } from '@thaw/training/collective/announce.ts';
 import { singleMemberCollective, singleMemberGeneration } from '@thaw/training/collective/single-member.ts';
 import { newBoardBuffer, type ProgressBoard, progressBoard } from '@thaw/training/link/progress-board.ts';
-import { noCheckpoints } from '@thaw/training/checkpoints/checkpoints.ts';
 import type { JobContext } from '@thaw/training/stage/job-context.ts';
 import { loadJobModel } from '@thaw/training/stage/load-job-model.ts';
 import { stageFeatures } from '@thaw/training/stage/stage-features.ts';

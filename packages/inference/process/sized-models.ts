@@ -2,12 +2,12 @@
 // sizes share the weights.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { EngineModel, StageProgram } from '@thaw/engine/engine.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
 import type { FullLengthRow, RowReader, Sample } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
-import type { EngineModel, StageProgram } from '@thaw/engine/engine.ts';
 import type { InferenceModel } from './messages.ts';
 
 export interface SizedModel {

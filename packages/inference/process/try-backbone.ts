@@ -1,12 +1,12 @@
 // One trial of the compilation check before inference: the backbone on a block of the user's samples.
 
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { upToEmbedding, wholePrefix } from '@thaw/graph/embedding-output.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { Trial } from '@thaw/training/compile-check/choose-mode.ts';
 import { forwardQuantity } from '@thaw/training/compile-check/quantities.ts';
 import { withoutRepeatedBlocks } from '@thaw/training/compile-check/short-model.ts';
 import { repeated } from '@thaw/training/compile-check/try-program.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
 import type { BareModel, SampleInput } from './messages.ts';
 import { withContent } from './read-sample-input.ts';
 import { openSizedModels } from './sized-models.ts';

@@ -1,15 +1,15 @@
 // Checks and times the LoRA step of a few transformer blocks with random weights, for the GPU self-test.
 
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import { disposeAll } from '@thaw/engine/device/device.ts';
+import type { MicroBatch, StageProgram } from '@thaw/engine/engine.ts';
 import { adapterKernels } from '@thaw/graph/adapters/adapters.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { initialWeights } from '@thaw/graph/weights/initial-weights.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { Trial } from '@thaw/training/compile-check/choose-mode.ts';
 import { tryStep } from '@thaw/training/compile-check/try-program.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import { disposeAll } from '@thaw/engine/device/device.ts';
-import type { MicroBatch, StageProgram } from '@thaw/engine/engine.ts';
 
 export interface BlocksRequest {
   /** A classifier with adapters, whose input is a sequence of tokens. */

@@ -1,7 +1,7 @@
 // The demo page of `thaw serve` for a language model, which continues the text in the box.
 
-import { type Insert, markup } from '@thaw/pages/markup.ts';
 import { defaultSampling } from '@thaw/engine/text-generation/sample-token.ts';
+import { type Insert, markup } from '@thaw/pages/markup.ts';
 
 /** The task-specific parts of the demo page. */
 export interface PageParts {

@@ -1,8 +1,8 @@
 // The arithmetic of a synchronous step on many shards (docs/adr/0053-video-lora-steps.md). A member adds each shard's
 // gradient to one integer sum as soon as it is computed, so its memory does not grow with its shards.
 
-import type { ShardContribution, StepResult, SummedGradients } from '../collective/collective.ts';
 import type { ShardWork } from '@thaw/engine/engine.ts';
+import type { ShardContribution, StepResult, SummedGradients } from '../collective/collective.ts';
 import type { Applied } from '../state/update-rule.ts';
 
 export interface Accumulator {

@@ -1,10 +1,10 @@
 // Gradient accumulation in CPU jobs.
 
 import { copyBytes } from '@thaw/common/system/copy-bytes.ts';
+import type { ShardWork } from '@thaw/engine/engine.ts';
 import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { ShardContribution } from '../collective/collective.ts';
-import type { ShardWork } from '@thaw/engine/engine.ts';
 import { emptyShard, type StepOptions } from '../step/training-step.ts';
 import type { AccumulatedStep, Accumulator, UploadedShard } from './accumulator.ts';
 import { shardScale } from './shard-scale.ts';

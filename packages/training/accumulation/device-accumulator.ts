@@ -1,11 +1,11 @@
 // Gradient accumulation in GPU jobs. The copies of micro-batches and their losses run on other threads, so the host queues a
 // micro-batch while the GPU still computes the previous one.
 
-import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
-import type { ShardContribution, StepResult } from '../collective/collective.ts';
 import { type DeviceTensor, disposeAll, settled } from '@thaw/engine/device/device.ts';
 import { deviceKernel, fusedKernel } from '@thaw/engine/device/device-kernel.ts';
 import type { DeviceGradient, UploadedBatch } from '@thaw/engine/engine.ts';
+import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
+import type { ShardContribution, StepResult } from '../collective/collective.ts';
 import type { Chunks, DeviceMatrix } from '../device/device-matrix.ts';
 import type { DeviceOptimizer } from '../device/device-optimizer.ts';
 import type { DeviceState } from '../device/device-state.ts';

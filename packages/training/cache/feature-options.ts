@@ -1,7 +1,7 @@
 // Options for computing a stage's features, including the routes from cached levels to the stage's cache boundary.
 
-import type { ProgressBoard } from '../link/progress-board.ts';
 import type { IsSkipped } from '../data/skipped-samples.ts';
+import type { ProgressBoard } from '../link/progress-board.ts';
 import type { BlockLayout } from './block-positions.ts';
 import type { FeatureChoice, FeatureCounts } from './feature-counts.ts';
 import type { FeatureStore } from './feature-store.ts';

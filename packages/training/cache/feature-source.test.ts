@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newBoardBuffer, progressBoard } from '../link/progress-board.ts';
 import type { StageProgram } from '@thaw/engine/engine.ts';
+import { newBoardBuffer, progressBoard } from '../link/progress-board.ts';
 import { noFeatureCounts, samplesComputed, takeCounts, takeSavings } from './feature-counts.ts';
 import type { SampleRef } from './level.ts';
 import { programSource } from './program-source.ts';

@@ -5,10 +5,10 @@ import { createHash } from 'node:crypto';
 import { canonicalJson } from '@thaw/common/data/digest.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
 import { tensorDigest } from '@thaw/common/tensors/weight-digests.ts';
+import type { EngineClass } from '@thaw/engine/engine.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import { kerasName } from '@thaw/graph/keras-name.ts';
 import { numericsVersion } from '@thaw/job/settings-digests.ts';
-import type { EngineClass } from '@thaw/engine/engine.ts';
 
 export interface PrefixKeyInputs {
   readonly graph: Graph;

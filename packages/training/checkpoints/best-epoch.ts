@@ -2,10 +2,10 @@
 // test. Every member has one, so that any of them can take over the upload.
 
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { WeightsSnapshot } from '@thaw/engine/engine.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 import type { CommsLink } from '../link/comms-link.ts';
 import type { Blob } from '../link/messages.ts';
-import type { WeightsSnapshot } from '@thaw/engine/engine.ts';
 import type { TrainedStages } from '../stage/training-stage.ts';
 import type { StateCopy, Uploads } from './uploads.ts';
 

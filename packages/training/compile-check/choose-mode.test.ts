@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { videoBlocks } from '@thaw/cli/doctor/self-test/check-compilation.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { EngineModel } from '@thaw/engine/engine.ts';
+import type { CompileMode } from '@thaw/job/compilation.ts';
 import { backwardLayersOf, type CompileCheck, chooseCompileMode } from './choose-mode.ts';
 import { repeated } from './try-program.ts';
 

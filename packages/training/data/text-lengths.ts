@@ -1,13 +1,13 @@
 // The length buckets of a job's texts. The manifest lists each sequence at its bucket's length, so no text is read.
 
 import { columnsOf } from '@thaw/common/data/manifest.ts';
+import type { EngineModel } from '@thaw/engine/engine.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { type Bucket, bucketOf, supportsBuckets } from '@thaw/graph/length-buckets.ts';
 import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { tokenBytes, tokensInput } from '@thaw/tasks/modalities/texts/token-sequences.ts';
 import type { InputBlock, LoadBlock } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
-import type { EngineModel } from '@thaw/engine/engine.ts';
 import type { JobContext } from '../stage/job-context.ts';
 
 export type LengthOf = (ref: SampleRef) => number;

@@ -2,13 +2,13 @@
 // the host, with the same float64 operations. One vector of integer sums crosses the bus each way per step.
 
 import { notANumber } from '@thaw/common/wire/frames/announcement.ts';
-import type { StatisticsEntry } from '@thaw/graph/stages/batch-statistics.ts';
-import { magnitudeExponent } from '../collective/core/scale.ts';
 import { type Device, type DeviceTensor, disposeAll } from '@thaw/engine/device/device.ts';
 import { deviceKernel } from '@thaw/engine/device/device-kernel.ts';
 import type { GraphOps } from '@thaw/engine/device/graph-ops.ts';
 import type { Node } from '@thaw/engine/tensorflow/graph.ts';
 import { constantOf } from '@thaw/engine/tensorflow/tensor-memory.ts';
+import type { StatisticsEntry } from '@thaw/graph/stages/batch-statistics.ts';
+import { magnitudeExponent } from '../collective/core/scale.ts';
 import { contributionMax, fractionBits } from '../state/batch-statistics.ts';
 import type { TensorState } from '../state/train-state.ts';
 import type { StepOptions } from '../step/training-step.ts';

@@ -2,15 +2,15 @@
 // gradient at all; with several, each downloads the quantized sum of its shards and uploads the all-reduced sum.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import { statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
-import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
-import type { ShardContribution, StepResult } from '../collective/collective.ts';
-import type { SumBits } from '../collective/core/scale.ts';
 import { type Device, disposeAll } from '@thaw/engine/device/device.ts';
 import { type Partitioning, paddedLayout } from '@thaw/engine/device/padded-layout.ts';
 import type { DeviceGradient } from '@thaw/engine/engine.ts';
 import { withTrainingRemedies } from '@thaw/engine/gpu-memory-error.ts';
+import { statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
+import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import { type AccumulatorKernels, accumulatorKernels, deviceAccumulator } from '../accumulation/device-accumulator.ts';
+import type { ShardContribution, StepResult } from '../collective/collective.ts';
+import type { SumBits } from '../collective/core/scale.ts';
 import type { Replica } from '../rounds/replica.ts';
 import { snapshotOf, stateDigest, type TensorState, valuesOf } from '../state/train-state.ts';
 import { type Applied, becameNonFinite } from '../state/update-rule.ts';

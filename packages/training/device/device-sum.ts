@@ -1,14 +1,14 @@
 // Measures, quantizes and sums a trainer's shard gradients on the device. The integers are those that
 // collective/core/gradient-sum.ts computes on the host, because every operation but the rounding is exact.
 
-import { roundingKey } from '../collective/core/gradient-sum.ts';
-import type { SumBits } from '../collective/core/scale.ts';
 import { type DeviceTensor, disposeAll } from '@thaw/engine/device/device.ts';
 import { deviceKernel, fusedKernel } from '@thaw/engine/device/device-kernel.ts';
 import type { GraphOps } from '@thaw/engine/device/graph-ops.ts';
 import { rowElements } from '@thaw/engine/device/padded-layout.ts';
 import type { Node } from '@thaw/engine/tensorflow/graph.ts';
 import { type Constant, constantOf } from '@thaw/engine/tensorflow/tensor-memory.ts';
+import { roundingKey } from '../collective/core/gradient-sum.ts';
+import type { SumBits } from '../collective/core/scale.ts';
 import { type Chunks, chunkAt, type DeviceMatrix } from './device-matrix.ts';
 
 export interface MeasuredGradient {

@@ -1,9 +1,9 @@
 // Moves a member's integers to the collective and the all-reduced sums back, piece by piece, so that the copies overlap
 // with sending and receiving.
 
-import type { StepResult, SummedGradients } from '../collective/collective.ts';
 import { type DeviceTensor, disposeAll } from '@thaw/engine/device/device.ts';
 import { entriesOf, pieceEnds } from '@thaw/engine/device/padded-layout.ts';
+import type { StepResult, SummedGradients } from '../collective/collective.ts';
 import type { Chunks, DeviceMatrix } from './device-matrix.ts';
 
 export interface DeviceTransfer extends Required<Pick<SummedGradients, 'pieceEnds' | 'write' | 'read'>> {

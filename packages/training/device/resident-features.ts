@@ -3,12 +3,12 @@
 // memory, all rows are dropped and the budget is halved.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import type { FeatureSource, RowFeatureSource } from '../cache/feature-source.ts';
-import { refKey, type SampleRef } from '../cache/level.ts';
-import type { IsSkipped } from '../data/skipped-samples.ts';
 import { type Device, type DeviceTensor, disposeAll } from '@thaw/engine/device/device.ts';
 import type { DeviceCache } from '@thaw/engine/device/device-caches.ts';
 import { deviceKernel } from '@thaw/engine/device/device-kernel.ts';
+import type { FeatureSource, RowFeatureSource } from '../cache/feature-source.ts';
+import { refKey, type SampleRef } from '../cache/level.ts';
+import type { IsSkipped } from '../data/skipped-samples.ts';
 import type { BatchSource } from '../stage/batch-source.ts';
 
 /** The share of the device's memory that features may take. */

@@ -18,8 +18,8 @@ import {
 import { labelRulesOf } from '@thaw/tasks/tasks.ts';
 import type { FeatureSource } from '../cache/feature-source.ts';
 import type { SampleRef } from '../cache/level.ts';
-import type { CommsLink } from '../link/comms-link.ts';
 import { labelsOf } from '../data/labels.ts';
+import type { CommsLink } from '../link/comms-link.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import type { SearchFeatures } from '../stage/search-features.ts';
 import { firstView } from '../stage/train-refs.ts';

@@ -2,6 +2,8 @@
 // fails before feature extraction, and not hours later. Before a head search, the model has the largest head. The updates are discarded.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ShardWork } from '@thaw/engine/engine.ts';
+import { withTrainingRemedies } from '@thaw/engine/gpu-memory-error.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { withBlocksBySize } from '@thaw/graph/stages/ranked.ts';
 import { windowsOfSample } from '@thaw/graph/windows.ts';
@@ -9,8 +11,6 @@ import { largestCandidate } from '@thaw/job/chosen-model.ts';
 import { type ResolvedStage, regularStages } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import type { StepResult } from '../collective/collective.ts';
-import type { ShardWork } from '@thaw/engine/engine.ts';
-import { withTrainingRemedies } from '@thaw/engine/gpu-memory-error.ts';
 import { microBatchOf } from '../stage/micro-batch.ts';
 import { adoptHead, type JobModel, stageModel } from '../stage/stage-model.ts';
 import { openProgram, openStep } from '../stage/stage-runtime.ts';

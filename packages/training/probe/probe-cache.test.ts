@@ -5,9 +5,9 @@ import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { type DigestCache, digestCacheFolder } from '@thaw/common/data/digest-cache.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { EngineClass } from '@thaw/engine/engine.ts';
 import { probeCache } from '@thaw/trainer/open-trainer.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 
 const engine: EngineClass = {
   engine: 'tensorflow',

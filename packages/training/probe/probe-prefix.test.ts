@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { EngineModel, PrefixPass } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import type { Partition } from '@thaw/graph/graph.ts';
-import type { EngineModel, PrefixPass } from '@thaw/engine/engine.ts';
 import { prefixFeatures } from './probe-prefix.ts';
 
 /** Each sample is one byte: its number, from 1. */

@@ -2,12 +2,12 @@
 // depend on its position in a block or on the other samples. As in a cache fill, one forward pass covers all boundaries
 // up to the deepest. A boundary whose layers are folded differently runs its own program.
 
+import type { EngineModel, StageProgram } from '@thaw/engine/engine.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Partition } from '@thaw/graph/graph.ts';
 import { partitionIn } from '@thaw/graph/length-buckets.ts';
 import { isPrefixOf, prefixComputes, sameBoundary } from '@thaw/graph/stages/feature-levels.ts';
 import type { BucketModel } from '../data/text-lengths.ts';
-import type { EngineModel, StageProgram } from '@thaw/engine/engine.ts';
 import { nondeterminismError, sameBytes } from './determinism.ts';
 
 /** One block through the frozen layers, up to one boundary or several: [blockSize, boundaryFloats] of each. */

@@ -1,10 +1,6 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
-import { blockSize } from '@thaw/graph/block-size.ts';
-import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
-import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import type { SampleRef } from '../cache/level.ts';
 import { createEngine } from '@thaw/engine/create-engine.ts';
 import type {
   Engine,
@@ -14,14 +10,12 @@ import type {
   StageProgram,
   StageProgramOptions,
 } from '@thaw/engine/engine.ts';
-import {
-  randomPixels,
-  randomWeights,
-  smallClasses,
-  smallGraph,
-  smallPreprocessing,
-} from '../testing/small-model.ts';
+import { blockSize } from '@thaw/graph/block-size.ts';
+import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
+import type { SampleRef } from '../cache/level.ts';
 import type { JobContext } from '../stage/job-context.ts';
+import { randomPixels, randomWeights, smallClasses, smallGraph, smallPreprocessing } from '../testing/small-model.ts';
 import { type ProbeOptions, probeSamples, runProbe, withWindows } from './probe.ts';
 
 /** The image size does not matter here, and the JavaScript engine is slow per pixel. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SampleRef } from '../cache/level.ts';
-import { smallGraph } from '../testing/small-model.ts';
 import type { JobContext } from '../stage/job-context.ts';
+import { smallGraph } from '../testing/small-model.ts';
 import { checkRuntime, samplesOfOtherFormats } from './runtime-check.ts';
 
 /** The checked block contains only the first sample. */

@@ -3,9 +3,9 @@
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { copyBytes } from '@thaw/common/system/copy-bytes.ts';
 import { nonFiniteBits } from '@thaw/common/wire/frames/announcement.ts';
+import type { MicroBatchGradient } from '@thaw/engine/engine.ts';
 import { statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { maximaOf } from '../collective/core/gradient-sum.ts';
-import type { MicroBatchGradient } from '@thaw/engine/engine.ts';
 import { pooledMoments, shardStatistics, updateRunningStatistics } from '../state/batch-statistics.ts';
 import { powerOf } from '../state/optimizers.ts';
 import { type TensorState, type TrainState, valuesOf } from '../state/train-state.ts';

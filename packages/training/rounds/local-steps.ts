@@ -2,9 +2,9 @@
 // all-reduce averages the results. A round that is abandoned leaves the shared state as it was.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ShardWork } from '@thaw/engine/engine.ts';
 import type { Round } from '@thaw/schedule/rounds.ts';
 import type { ShardContribution } from '../collective/collective.ts';
-import type { ShardWork } from '@thaw/engine/engine.ts';
 import { invalidStatistics } from '../state/batch-statistics.ts';
 import type { RoundOutcome } from '../step/epoch-work.ts';
 import { microBatches } from '../step/micro-batches.ts';

@@ -1,10 +1,10 @@
 // The arithmetic of a round of local steps (docs/adr/0028-local-steps.md). A member runs its shards one after another on
 // a replica of the shared state, and adds up how each has changed it. The shared state changes only in average().
 
+import type { ShardWork } from '@thaw/engine/engine.ts';
 import type { Round } from '@thaw/schedule/rounds.ts';
 import type { StepMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { StepResult, SummedGradients } from '../collective/collective.ts';
-import type { ShardWork } from '@thaw/engine/engine.ts';
 import type { Applied, UpdateRule } from '../state/update-rule.ts';
 
 export interface ScheduledRound extends Round {

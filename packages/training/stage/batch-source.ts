@@ -1,9 +1,9 @@
 // Features in the form that is cheapest for the engine. Only code that changes them, such as mixup, needs floats on the
 // host.
 
+import type { Features } from '@thaw/engine/engine.ts';
 import type { FeatureSource } from '../cache/feature-source.ts';
 import type { SampleRef } from '../cache/level.ts';
-import type { Features } from '@thaw/engine/engine.ts';
 
 export interface FeatureBatch {
   readonly features: Features;

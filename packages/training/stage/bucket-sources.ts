@@ -1,6 +1,8 @@
 // Builds a stage's feature source for texts in length buckets. Each bucket has its own levels and programs.
 
 import { createHash } from 'node:crypto';
+import { disposeAll } from '@thaw/engine/device/device.ts';
+import type { EngineModel } from '@thaw/engine/engine.ts';
 import type { Partition } from '@thaw/graph/graph.ts';
 import { boundarySizes, bucketOf, partitionIn } from '@thaw/graph/length-buckets.ts';
 import { sameBoundary } from '@thaw/graph/stages/feature-levels.ts';
@@ -11,8 +13,6 @@ import { featureSource } from '../cache/feature-source.ts';
 import type { Level } from '../cache/level.ts';
 import type { StoreFit } from '../cache/store-fit.ts';
 import { bucketModel, distinctLengths, type LengthOf } from '../data/text-lengths.ts';
-import { disposeAll } from '@thaw/engine/device/device.ts';
-import type { EngineModel } from '@thaw/engine/engine.ts';
 import { type LevelOf, routesTo } from './feature-routes.ts';
 import type { JobContext } from './job-context.ts';
 

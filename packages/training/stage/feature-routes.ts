@@ -1,10 +1,10 @@
 // Builds the routes by which a stage's features are computed: from the samples, or from an earlier cached boundary.
 
+import type { EngineModel, PrefixProgram, StageProgram } from '@thaw/engine/engine.ts';
 import type { Partition } from '@thaw/graph/graph.ts';
 import { isPrefixOf, leadsTo, sameBoundary } from '@thaw/graph/stages/feature-levels.ts';
 import type { Route } from '../cache/feature-options.ts';
 import type { Level } from '../cache/level.ts';
-import type { EngineModel, PrefixProgram, StageProgram } from '@thaw/engine/engine.ts';
 
 /** A cache boundary with its level: the part of the feature cache that stores the features at that boundary. */
 export interface LevelOf {

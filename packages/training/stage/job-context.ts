@@ -8,6 +8,7 @@ import type { Logger } from '@thaw/common/system/logger.ts';
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { tensorDigest, weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
+import type { StageProgramOptions } from '@thaw/engine/engine.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
 import { type LossMaskStats, lossMaskStats } from '@thaw/job/loss-mask-stats.ts';
@@ -16,7 +17,6 @@ import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { SumBits } from '../collective/core/scale.ts';
 import type { CommsLink } from '../link/comms-link.ts';
-import type { StageProgramOptions } from '@thaw/engine/engine.ts';
 import { sourceWeightsIn } from './source-weights.ts';
 
 /** Includes `LossMaskStats` for objectives that compute the loss on only some token positions. */

@@ -1,5 +1,7 @@
 // Loads a job's model into its engine, together with a loader for the job's samples.
 
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { Engine, EngineModel } from '@thaw/engine/engine.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { RowReader } from '@thaw/tasks/modalities/modality.ts';
@@ -7,8 +9,6 @@ import { modalityOf } from '@thaw/tasks/tasks.ts';
 import type { LoadBlock } from '../cache/input-level.ts';
 import { gpuLoader, loaderPool } from '../data/loader-pool.ts';
 import { createRowSource, type RowSourceOptions } from '../data/row-source.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { Engine, EngineModel } from '@thaw/engine/engine.ts';
 import type { JobContext, JobDescription } from './job-context.ts';
 
 export interface LoadedModel {

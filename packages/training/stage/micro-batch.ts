@@ -1,11 +1,11 @@
 // Assembles training samples and their features into micro-batches for the engine.
 
 import type { Label } from '@thaw/common/labels/label.ts';
+import type { Features, MicroBatch } from '@thaw/engine/engine.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import type { SampleRef } from '../cache/level.ts';
 import { labelsOf } from '../data/labels.ts';
 import { lengthsIn } from '../data/text-lengths.ts';
-import type { Features, MicroBatch } from '@thaw/engine/engine.ts';
 import type { JobContext } from './job-context.ts';
 
 export interface BatchRows {

@@ -2,12 +2,12 @@
 // backbone. Nothing is trained here. The program's frozen prefix is also frozen in the stage, so its features are
 // computed once per sample.
 
+import type { EngineModel, StageProgram } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { previousTaskLoss, previousTaskSuffix } from '@thaw/graph/previous-task.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { FeatureSource } from '../cache/feature-source.ts';
-import type { EngineModel, StageProgram } from '@thaw/engine/engine.ts';
 import type { JobContext } from './job-context.ts';
 
 export interface PreviousTaskProgram {

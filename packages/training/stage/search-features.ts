@@ -2,6 +2,7 @@
 // chosen depth's rows. One forward pass through the whole backbone fills the levels of all depths.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import type { EngineModel, PrefixPass, PrefixProgram } from '@thaw/engine/engine.ts';
 import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { upToEmbedding, wholePrefix } from '@thaw/graph/embedding-output.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
@@ -10,7 +11,6 @@ import { chosenModel } from '@thaw/job/chosen-model.ts';
 import type { FeatureSourceOptions, Route } from '../cache/feature-options.ts';
 import type { FeatureSource } from '../cache/feature-source.ts';
 import type { Level } from '../cache/level.ts';
-import type { EngineModel, PrefixPass, PrefixProgram } from '@thaw/engine/engine.ts';
 import type { StageInput } from './stage-input.ts';
 import type { JobModel } from './stage-model.ts';
 

@@ -10,13 +10,13 @@ import { readAt } from '@thaw/common/system/read-at.ts';
 import { floatsOfBytes, largeTensor, smallFloatsMax } from '@thaw/common/tensors/large-tensor.ts';
 import { floatEntries } from '@thaw/common/tensors/safetensors.ts';
 import { elementsOf, type Tensor, type Weights } from '@thaw/common/tensors/tensor.ts';
+import { mappedBytes } from '@thaw/engine/mapped-bytes.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { withEveryBlock } from '@thaw/graph/stages/ranked.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { fedWeights } from '@thaw/graph/weights/fed-weights.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
-import { mappedBytes } from '@thaw/engine/mapped-bytes.ts';
 
 interface SourceOptions {
   readonly job: ResolvedJob;

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { PrefixPass, StageProgram } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import { stageCuts } from '@thaw/graph/stages/feature-levels.ts';
@@ -11,7 +12,6 @@ import { FeatureStore } from '../cache/feature-store.ts';
 import type { Level, SampleRef } from '../cache/level.ts';
 import { memoryRows } from '../cache/tiers/memory-rows.ts';
 import { newBoardBuffer, progressBoard } from '../link/progress-board.ts';
-import type { PrefixPass, StageProgram } from '@thaw/engine/engine.ts';
 import { randomWeights, smallGraph } from '../testing/small-model.ts';
 import { type FeatureOptions, stageFeatures } from './stage-features.ts';
 

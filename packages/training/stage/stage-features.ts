@@ -2,6 +2,8 @@
 // programs between them. Level keys include the weight values, so no explicit invalidation is needed.
 
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { disposeAll } from '@thaw/engine/device/device.ts';
+import type { EngineClass, EngineModel, StageProgram } from '@thaw/engine/engine.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph, Partition } from '@thaw/graph/graph.ts';
 import {
@@ -31,10 +33,8 @@ import { featuresOfWindows } from '../cache/window-features.ts';
 import { type PresignOptions, presigningAhead } from '../data/presign-ahead.ts';
 import { type IsSkipped, noneSkipped, withoutSkipped } from '../data/skipped-samples.ts';
 import { lengthsIn } from '../data/text-lengths.ts';
-import { disposeAll } from '@thaw/engine/device/device.ts';
-import type { EngineClass, EngineModel, StageProgram } from '@thaw/engine/engine.ts';
-import { type PooledFeatures, pooledLevel } from '../label-review/pooled-level.ts';
 import { residentFeatures } from '../device/resident-features.ts';
+import { type PooledFeatures, pooledLevel } from '../label-review/pooled-level.ts';
 import { probeSamples } from '../probe/probe.ts';
 import { featuresOfSamples } from '../step/mixed-input.ts';
 import { type BatchSource, reusedBuffer } from './batch-source.ts';

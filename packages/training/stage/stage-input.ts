@@ -4,6 +4,7 @@
 //
 // A job without copies reads its views from the originals, as do the test set and test-time views.
 
+import type { EngineClass } from '@thaw/engine/engine.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { RowReader } from '@thaw/tasks/modalities/modality.ts';
 import type { CacheFiller } from '../cache/cache-filler.ts';
@@ -13,7 +14,6 @@ import { featureSource, type RowFeatureSource } from '../cache/feature-source.ts
 import { type CachedInput, cachedInput, inputLevelName, releaseRow, rowsOfBlock } from '../cache/input-level.ts';
 import { copyRefs, isCopyRef, type Level, type SampleRef, usesCopy } from '../cache/level.ts';
 import { inputKey } from '../cache/prefix-key.ts';
-import type { EngineClass } from '@thaw/engine/engine.ts';
 
 export interface StageInputOptions extends Omit<CopyOptions, 'comparedCopies'> {
   readonly engineClass: Pick<EngineClass, 'cpuFeatures'>;

@@ -2,11 +2,11 @@
 // skips the adapters. All variants share the engine's weights.
 
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
+import type { EngineModel } from '@thaw/engine/engine.ts';
 import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
 import { stageGraph } from '@thaw/graph/stages/stage-parts.ts';
 import { chosenModel, seededWeights } from '@thaw/job/chosen-model.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
-import type { EngineModel } from '@thaw/engine/engine.ts';
 import type { JobContext } from './job-context.ts';
 
 export interface JobModel {

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { MicroBatch } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
@@ -14,18 +16,10 @@ import type { SampleRef } from '../cache/level.ts';
 import { memoryRows } from '../cache/tiers/memory-rows.ts';
 import type { CommsLink } from '../link/comms-link.ts';
 import { newBoardBuffer, progressBoard } from '../link/progress-board.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { MicroBatch } from '@thaw/engine/engine.ts';
-import {
-  randomPixels,
-  randomWeights,
-  smallClasses,
-  smallGraph,
-  smallPreprocessing,
-} from '../testing/small-model.ts';
 import { shardStatistics } from '../state/batch-statistics.ts';
 import { readParts, writeParts } from '../state/state-parts.ts';
 import { encodeState } from '../state/train-state.ts';
+import { randomPixels, randomWeights, smallClasses, smallGraph, smallPreprocessing } from '../testing/small-model.ts';
 import type { JobContext } from './job-context.ts';
 import { stageFeatures } from './stage-features.ts';
 import { createStages, type StageRuntime, type Stages } from './stage-runtime.ts';

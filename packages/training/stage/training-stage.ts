@@ -1,13 +1,13 @@
 // The interfaces through which the training loop reaches a stage and the training state. They name no engine, model or
 // dataset, so the simulator runs the production loop on a model of its own. stage-runtime.ts implements them.
 
+import type { WeightsSnapshot } from '@thaw/engine/engine.ts';
 import type { HeadCandidate } from '@thaw/graph/head-search/candidates.ts';
 import type { StageStatistics } from '@thaw/graph/stages/batch-statistics.ts';
 import type { TensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { SumBits } from '../collective/core/scale.ts';
-import type { WeightsSnapshot } from '@thaw/engine/engine.ts';
 import type { StateSnapshot, TrainState } from '../state/train-state.ts';
 import type { TrainingStep } from '../step/training-step.ts';
 

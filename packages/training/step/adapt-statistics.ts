@@ -6,11 +6,11 @@
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { sumVectors } from '@thaw/common/wire/frames/announcement.ts';
+import type { EngineModel, MomentsProgram } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import { followingMax } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { ShardContribution } from '../collective/collective.ts';
-import type { EngineModel, MomentsProgram } from '@thaw/engine/engine.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import { trainRefs } from '../stage/train-refs.ts';
 import { invalidStatistics, pooledMoments, type StatisticsRule, shardStatistics } from '../state/batch-statistics.ts';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { EngineModel } from '@thaw/engine/engine.ts';
-import { completePrompts } from './complete-prompts.ts';
 import { sampleToken } from '@thaw/engine/text-generation/sample-token.ts';
+import { completePrompts } from './complete-prompts.ts';
 
 const end = 9;
 /** A model that generates the last token plus one, and 0 after 4, so a sequence that starts below 5 never ends. */

@@ -2,12 +2,12 @@
 // prefixes of held-out texts, or held-out questions.
 
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import type { Completion } from '@thaw/proto/gen/thaw/v1/Completion.ts';
-import { quotedTokens, stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
-import type { ProgressBoard } from '../link/progress-board.ts';
 import type { EngineModel } from '@thaw/engine/engine.ts';
 import { generateTokens } from '@thaw/engine/text-generation/generate-tokens.ts';
 import { defaultSampling } from '@thaw/engine/text-generation/sample-token.ts';
+import type { Completion } from '@thaw/proto/gen/thaw/v1/Completion.ts';
+import { quotedTokens, stopTokensOf, type TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts';
+import type { ProgressBoard } from '../link/progress-board.ts';
 
 /** Number of tokens to generate for a plain-text prompt, which has no natural end. */
 const completionTokens = 48;

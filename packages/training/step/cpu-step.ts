@@ -3,8 +3,8 @@
 
 import { statisticsNames } from '@thaw/graph/stages/batch-statistics.ts';
 import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
-import type { ShardContribution } from '../collective/collective.ts';
 import { cpuAccumulator } from '../accumulation/cpu-accumulator.ts';
+import type { ShardContribution } from '../collective/collective.ts';
 import { cpuReplica, type ReplicaMemory } from '../rounds/cpu-replica.ts';
 import {
   pooledMoments,

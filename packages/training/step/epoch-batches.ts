@@ -3,11 +3,11 @@
 
 import { epochOrder, microBatchRows, viewOf } from '@thaw/common/data/epoch-order.ts';
 import type { Label } from '@thaw/common/labels/label.ts';
+import type { MicroBatch, ShardWork } from '@thaw/engine/engine.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { Upcoming } from '../cache/read-ahead.ts';
-import type { MicroBatch, ShardWork } from '@thaw/engine/engine.ts';
 import { batchOf, prepareBatches } from '../stage/batch-source.ts';
 import type { JobContext } from '../stage/job-context.ts';
 import { microBatchOf, weightsOf } from '../stage/micro-batch.ts';

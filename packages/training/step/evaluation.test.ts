@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { evaluationParts } from '@thaw/common/data/evaluation-parts.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { StageProgram } from '@thaw/engine/engine.ts';
 import type { Loss } from '@thaw/graph/output-spec.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
 import { sumEvaluated } from '@thaw/tasks/evaluation/evaluation-sums.ts';
@@ -13,15 +15,7 @@ import { classLosses, plainCrossEntropy } from '@thaw/tasks/objectives/classific
 import type { SampleRef } from '../cache/level.ts';
 import { programSource } from '../cache/program-source.ts';
 import { newBoardBuffer, progressBoard } from '../link/progress-board.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { StageProgram } from '@thaw/engine/engine.ts';
-import {
-  randomPixels,
-  randomWeights,
-  smallClasses,
-  smallGraph,
-  smallPreprocessing,
-} from '../testing/small-model.ts';
+import { randomPixels, randomWeights, smallClasses, smallGraph, smallPreprocessing } from '../testing/small-model.ts';
 import { beginEvaluation, evaluateParts, inViews } from './evaluation.ts';
 
 const blockSize = 8;

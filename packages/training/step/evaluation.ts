@@ -6,6 +6,8 @@ import type { ChunkedVideo, SetName } from '@thaw/common/data/manifest.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Label, LabelColumn } from '@thaw/common/labels/label.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
+import type { Evaluated, StageProgram } from '@thaw/engine/engine.ts';
+import { predictWindows } from '@thaw/engine/sliding-windows.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
@@ -17,10 +19,8 @@ import type { Accumulator, EvaluationRequest } from '@thaw/tasks/objectives/obje
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { framedRef, type SampleRef } from '../cache/level.ts';
 import type { Upcoming } from '../cache/read-ahead.ts';
-import type { ProgressBoard } from '../link/progress-board.ts';
 import type { DuplicateCheck } from '../duplicates/near-duplicates.ts';
-import type { Evaluated, StageProgram } from '@thaw/engine/engine.ts';
-import { predictWindows } from '@thaw/engine/sliding-windows.ts';
+import type { ProgressBoard } from '../link/progress-board.ts';
 import { type BatchSource, batchOf, prepareBatches } from '../stage/batch-source.ts';
 import { listedFrom } from './reading-order.ts';
 

@@ -1,7 +1,7 @@
 // Builds a member's micro-batches one at a time, in the order of reading-order.ts.
 
-import { type DirectedSteps, localStepsOf, roundsOf } from '@thaw/schedule/rounds.ts';
 import type { ShardWork } from '@thaw/engine/engine.ts';
+import { type DirectedSteps, localStepsOf, roundsOf } from '@thaw/schedule/rounds.ts';
 import { samplesAfter } from './reading-order.ts';
 import type { RunningEpoch } from './running-epoch.ts';
 

@@ -1,11 +1,11 @@
 // Computes features for micro-batches that are mixed at the input. Each mixed sample is unique and cannot be cached, so
 // every step reads, mixes and runs them through the frozen prefix. The next micro-batch is prefetched.
 
+import type { StageProgram } from '@thaw/engine/engine.ts';
 import type { Grid } from '@thaw/graph/grid.ts';
 import type { InputBlock, LoadBlock } from '../cache/input-level.ts';
 import { refKey, type SampleRef } from '../cache/level.ts';
 import type { CommsLink } from '../link/comms-link.ts';
-import type { StageProgram } from '@thaw/engine/engine.ts';
 import type { FeatureBatch } from '../stage/batch-source.ts';
 import { type Mix, mixRows } from './mix.ts';
 

@@ -3,6 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { EngineModel } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import { rankableBlocks } from '@thaw/graph/stages/ranked.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
@@ -14,16 +16,8 @@ import { tensorSetOf } from '../collective/announce.ts';
 import { singleMemberCollective, singleMemberGeneration } from '../collective/single-member.ts';
 import { Superseded } from '../link/inbox.ts';
 import { newBoardBuffer, progressBoard } from '../link/progress-board.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { EngineModel } from '@thaw/engine/engine.ts';
-import {
-  randomPixels,
-  randomWeights,
-  smallClasses,
-  smallGraph,
-  smallPreprocessing,
-} from '../testing/small-model.ts';
 import type { JobContext } from '../stage/job-context.ts';
+import { randomPixels, randomWeights, smallClasses, smallGraph, smallPreprocessing } from '../testing/small-model.ts';
 import { measureBlocks, type RankBlocksWork } from './rank-blocks.ts';
 
 /** The image size does not matter here, and the JavaScript engine is slow per pixel. */

@@ -5,6 +5,7 @@
 
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { EngineModel, MicroBatch, StageProgram } from '@thaw/engine/engine.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Block } from '@thaw/graph/graph.ts';
 import { rankableBlocks } from '@thaw/graph/stages/ranked.ts';
@@ -15,7 +16,6 @@ import type { LoadBlock } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { Collective, ShardContribution, StepResult } from '../collective/collective.ts';
 import type { CommsLink } from '../link/comms-link.ts';
-import type { EngineModel, MicroBatch, StageProgram } from '@thaw/engine/engine.ts';
 import { type JobContext, programOptions } from '../stage/job-context.ts';
 import { microBatchOf, weightsOf } from '../stage/micro-batch.ts';
 

@@ -2,10 +2,10 @@
 // device step keeps weights, optimizer state and gradients on a GPU. test/parity/training-step.slow.test.ts is the
 // contract of both.
 
-import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
-import type { ShardContribution, StepContribution, StepResult } from '../collective/collective.ts';
 import type { EngineModel, ShardWork, StageProgram } from '@thaw/engine/engine.ts';
+import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { Accumulator } from '../accumulation/accumulator.ts';
+import type { ShardContribution, StepContribution, StepResult } from '../collective/collective.ts';
 import type { Replica, ScheduledRound } from '../rounds/replica.ts';
 import type { StatisticsRule } from '../state/batch-statistics.ts';
 import type { StateSnapshot, TrainState } from '../state/train-state.ts';

@@ -6,10 +6,10 @@ import type { MessagePort } from 'node:worker_threads';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { SamplePosition } from '@thaw/common/data/sample-file.ts';
 import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { FetchSample } from '../link/sample-fetcher.ts';
 import { downloadRequester, type RequestDownloads, withLeases } from '../data/lease-channel.ts';
 import { openSamples } from '../data/open-samples.ts';
 import { type SampleDownloads, sampleDownloads } from '../data/sample-downloads.ts';
+import type { FetchSample } from '../link/sample-fetcher.ts';
 import type { JobContext } from '../stage/job-context.ts';
 
 export interface DownloadingHost {

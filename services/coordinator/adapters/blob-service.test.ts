@@ -9,13 +9,13 @@ import { digestOf } from '@thaw/common/data/digest.ts';
 import { connectBlobs } from '@thaw/common/wire/client/connect.ts';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { LocateReply } from '@thaw/proto/gen/thaw/v1/LocateReply.ts';
+import { diskBlobStore } from '@thaw/results/output-folder/blob-store.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { holdMilliseconds } from '../runtime/blob-holders.ts';
 import { noBlobs } from '../testing/no-blobs.ts';
 import { openAccess } from '../testing/open-access.ts';
 import { quietServices } from '../testing/quiet-services.ts';
 import { createBlobService } from './blob-service.ts';
-import { diskBlobStore } from './blob-store.ts';
 import { startGrpcServer } from './grpc-server.ts';
 
 const digest = digestOf('hello blob');

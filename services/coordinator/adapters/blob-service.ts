@@ -19,8 +19,8 @@ import type { LocateRequest__Output } from '@thaw/proto/gen/thaw/v1/LocateReques
 import type { PullRequest__Output } from '@thaw/proto/gen/thaw/v1/PullRequest.ts';
 import type { StoreChunk__Output } from '@thaw/proto/gen/thaw/v1/StoreChunk.ts';
 import type { StoreReply } from '@thaw/proto/gen/thaw/v1/StoreReply.ts';
+import type { BlobStore } from '@thaw/results/output-folder/blob-store.ts';
 import { type BlobHolders, createBlobHolders, type Holder } from '../runtime/blob-holders.ts';
-import type { BlobStore } from './blob-store.ts';
 import { pullBlob } from './pull-blob.ts';
 
 export interface BlobTraffic {

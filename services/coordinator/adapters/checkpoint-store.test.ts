@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
 import { fileNameOf } from '@thaw/common/data/digest.ts';
+import { diskBlobStore } from '@thaw/results/output-folder/blob-store.ts';
 import { decodeCheckpoint, scheduleOf, statesIn } from '../core/state/checkpoint.ts';
 import { initialState } from '../core/state/initial-state.ts';
 import type { Checkpoint, RestorePoint } from '../core/state/state.ts';
 import { aPlan } from '../testing/builders.ts';
-import { diskBlobStore } from './blob-store.ts';
 import { checkpointStore, findCheckpoint } from './checkpoint-store.ts';
 
 let folder = '';

@@ -2,10 +2,10 @@
 // used, and the problems of newer ones are reported.
 
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { BlobStore } from '@thaw/results/output-folder/blob-store.ts';
 import { decodeCheckpoint, encodeCheckpoint } from '../core/state/checkpoint.ts';
 import type { RestorePoint } from '../core/state/state.ts';
 import type { CheckpointStore, LoadedCheckpoint } from '../runtime/ports.ts';
-import type { BlobStore } from './blob-store.ts';
 
 export function checkpointStore(blobs: BlobStore): CheckpointStore {
   return {

@@ -8,7 +8,7 @@ import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
 import { fetchChunks } from '@thaw/common/wire/client/fetch-pieces.ts';
 import { withPeer } from '@thaw/common/wire/client/peer-client.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
-import type { BlobStore, StoredBlob } from './blob-store.ts';
+import type { BlobStore, StoredBlob } from '@thaw/results/output-folder/blob-store.ts';
 
 export interface OfferedBlob {
   /** The trainer's address as host:port. */

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { folderOwner, setAside } from './adopt-folder.ts';
-import { writeJobMarker } from './output-folder.ts';
 
 test('an existing output folder belongs to the job whose uid it has, and is set aside under a free number', async (context) => {
   const folder = await temporaryFolder(context);

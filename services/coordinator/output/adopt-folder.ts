@@ -4,8 +4,8 @@
 import { rename } from 'node:fs/promises';
 import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
+import { readJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { readJobMarker } from './output-folder.ts';
 
 const earlierMax = 10_000;
 

@@ -6,16 +6,16 @@ import { it, type TestContext } from 'node:test';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { activitySecondsOf } from '@thaw/results/activities.ts';
+import type { BlobStore } from '@thaw/results/output-folder/blob-store.ts';
+import { weightsDigest } from '@thaw/results/output-folder/final-weights.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { tinyGraph, tinyOutput, tinyWeights } from '../../../test/support/fixtures/tiny-graph.ts';
 import { tinyModelSize } from '../../../test/support/fixtures/tiny-model.ts';
-import type { BlobStore } from '../adapters/blob-store.ts';
 import type { JobState } from '../core/state/state.ts';
 import { aPreparedJob } from '../testing/a-prepared-job.ts';
 import { aPlan, aStage, JobDriver } from '../testing/builders.ts';
 import { type ExportOptions, resultExporter } from './export-result.ts';
-import { weightsDigest } from './final-weights.ts';
 
 const plain = aPreparedJob({ stages: [aStage()] });
 const trained = writeSafetensors(new Map([['head/output/bias', { shape: [2], data: Float32Array.of(1, 2) }]]), {});

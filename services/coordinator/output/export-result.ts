@@ -28,6 +28,8 @@ import { modelCard } from '@thaw/pages/report/model-card.ts';
 import { makeReportPage } from '@thaw/pages/report/page/make-report-page.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { concernsOf } from '@thaw/results/concerns.ts';
+import type { BlobStore } from '@thaw/results/output-folder/blob-store.ts';
+import { finalWeights, weightsDigest } from '@thaw/results/output-folder/final-weights.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { modelFolderFiles, type ResultFiles, resultFiles } from '@thaw/results/result-files.ts';
 import { readTrainedSamples, writeTrainedSamples } from '@thaw/results/trained-samples.ts';
@@ -47,7 +49,6 @@ import {
   storedCalibrationVersion,
 } from '@thaw/tasks/objectives/classification/stored-calibration.ts';
 import { storedThresholds, storedThresholdsVersion } from '@thaw/tasks/objectives/multi-label/stored-thresholds.ts';
-import type { BlobStore } from '../adapters/blob-store.ts';
 import { badSamplesListedMax } from '../core/stages/bad-samples.ts';
 import { chosenWeights } from '../core/state/accepted-stages.ts';
 import type { JobState, SeenBadSamples } from '../core/state/state.ts';
@@ -55,7 +56,6 @@ import { saveTrainedTensors } from '../repeat/served-model.ts';
 import type { ResultExporter } from '../runtime/ports.ts';
 import { buildReport, testedFold } from './build-report.ts';
 import { duplicateReport } from './duplicate-report.ts';
-import { finalWeights, weightsDigest } from './final-weights.ts';
 import { writeLabelReview } from './label-review/write-review.ts';
 import { uploadModel } from './model-upload.ts';
 

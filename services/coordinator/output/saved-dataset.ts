@@ -13,10 +13,10 @@ import { writtenFolder } from '@thaw/datasets/extracted-samples.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { DatasetFacts } from '@thaw/plan/stored-dataset.ts';
 import { jsonManifestPrefix, migrateManifest } from '@thaw/results/migration/manifest.ts';
+import { blobsStartingWith } from '@thaw/results/output-folder/find-blobs.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readRecord } from '@thaw/results/run-files.ts';
 import { writeTrainedSamples } from '@thaw/results/trained-samples.ts';
-import { blobsStartingWith } from './find-blobs.ts';
 
 const savedDatasetVersion = 1;
 

@@ -6,11 +6,11 @@ import path from 'node:path';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import { jobOfRun, runsToRemove } from '@thaw/job/run-names.ts';
+import { isRunAlive, readJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
+import { correctedTables } from '@thaw/results/output-folder/review-tables.ts';
+import { readSavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readReport } from '@thaw/results/run-files.ts';
-import { correctedTables } from '../output/label-review/table-files.ts';
-import { isRunAlive, readJobMarker } from '../output/output-folder.ts';
-import { readSavedJob } from '../output/saved-job.ts';
 import { servedRun, serveRun } from './served-link.ts';
 
 export interface EndedRun {

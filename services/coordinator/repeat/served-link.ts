@@ -8,9 +8,9 @@ import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.t
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { makeFolder, temporaryName } from '@thaw/common/system/write-file.ts';
 import { jobOfRun } from '@thaw/job/run-names.ts';
+import { readJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { setAside } from '../output/adopt-folder.ts';
-import { readJobMarker } from '../output/output-folder.ts';
 
 /** The name of the served run; null if the link is not there yet, or its run has been removed. */
 export async function servedRun(link: string): Promise<string | null> {

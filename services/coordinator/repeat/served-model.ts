@@ -18,13 +18,13 @@ import type { ResolvedModel } from '@thaw/job/resolved-job.ts';
 import { jobOfRun } from '@thaw/job/run-names.ts';
 import type { PrepareOptions } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { finalWeights, trainedTensors } from '@thaw/results/output-folder/final-weights.ts';
+import { readSavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import { readJsonFile } from '@thaw/results/read-json-file.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { storedThresholdsSchema } from '@thaw/tasks/objectives/multi-label/stored-thresholds.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
 import { z } from 'zod';
-import { finalWeights, trainedTensors } from '../output/final-weights.ts';
-import { readSavedJob } from '../output/saved-job.ts';
 import { requireLinkPath, servedRun } from './served-link.ts';
 
 /** Saves the trained tensors of the selected `state`, which later runs need to test this model. */

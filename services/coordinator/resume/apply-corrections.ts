@@ -3,7 +3,7 @@
 
 import { affectsStepSize, type SettingChange } from '@thaw/job/corrections.ts';
 import type { JobPlan, StagePlan } from '@thaw/job/job-plan.ts';
-import type { BlobStore } from '../adapters/blob-store.ts';
+import type { BlobStore } from '@thaw/results/output-folder/blob-store.ts';
 import { checkpointStore } from '../adapters/checkpoint-store.ts';
 import { rewound } from '../core/checkpoints/rewind.ts';
 import { restorePointOf } from '../core/state/checkpoint.ts';

@@ -19,10 +19,10 @@ import { prepareInOrder } from '@thaw/plan/prepare-stages.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { previousClassifier } from '@thaw/plan/previous-task.ts';
 import { reopenModel, requireWeights, type StoredModel } from '@thaw/plan/reopen-model.ts';
+import { diskBlobStore } from '@thaw/results/output-folder/blob-store.ts';
+import type { SavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { diskBlobStore } from '../adapters/blob-store.ts';
 import { findManifest } from '../output/saved-dataset.ts';
-import type { SavedJob } from '../output/saved-job.ts';
 import { lostPart, openSamples, type ResumeOptions, type RunSamples } from './stored-samples.ts';
 
 /** What a run has stored. A part is null if it is lost, or if the run stopped before it stored that part. */

@@ -6,12 +6,12 @@ import type { TrainedSoFar } from '@thaw/job/corrected-stages.ts';
 import { affectsWeights } from '@thaw/job/corrections.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
 import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
+import { blobsStartingWith } from '@thaw/results/output-folder/find-blobs.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { readEventLines } from '@thaw/results/run-files.ts';
 import type { ShownEpoch } from '../core/checkpoints/rewind.ts';
 import { checkpointPrefix, decodeCheckpoint } from '../core/state/checkpoint.ts';
 import type { Checkpoint } from '../core/state/state.ts';
-import { blobsStartingWith } from '../output/find-blobs.ts';
 
 export interface RunHistory {
   readonly events: readonly JobEvent[];

@@ -3,8 +3,8 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SettingChange } from '@thaw/job/corrections.ts';
 import type { JobPlan } from '@thaw/job/job-plan.ts';
+import type { BlobStore } from '@thaw/results/output-folder/blob-store.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import type { BlobStore } from '../adapters/blob-store.ts';
 import { findCheckpoint } from '../adapters/checkpoint-store.ts';
 import { isLostWithProcess } from '../core/checkpoints/take-over.ts';
 import { badSamplesOf, firstSkippedStep } from '../core/stages/bad-samples.ts';

@@ -22,9 +22,9 @@ import type { JobSpec } from '@thaw/job/schema/job.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { StoredDataset } from '@thaw/plan/stored-dataset.ts';
+import type { SavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { datasetOf, readSavedDataset, type SavedDataset, withExtractedFile } from '../output/saved-dataset.ts';
-import type { SavedJob } from '../output/saved-job.ts';
 
 export interface ResumeOptions extends PrepareOptions {
   /** The run's output folder. */

@@ -3,10 +3,11 @@
 import path from 'node:path';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { writeSavedJob } from '@thaw/plan/save-job.ts';
+import { diskBlobStore } from '@thaw/results/output-folder/blob-store.ts';
+import { readSavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { diskBlobStore } from '../adapters/blob-store.ts';
 import { saveDataset } from '../output/saved-dataset.ts';
-import { readSavedJob, writeSavedJob } from '../output/saved-job.ts';
 import { openStoredRun, prepareStored } from '../resume/prepare-stored.ts';
 import type { ResumeOptions } from '../resume/stored-samples.ts';
 import { storeArtifacts } from '../store-artifacts.ts';

@@ -6,8 +6,8 @@ import { type TestContext, test } from 'node:test';
 import { packFolder } from '@thaw/common/features/pack-folder.ts';
 import { featureFolder } from '@thaw/common/features/pack-store.ts';
 import { aLevel, aPack } from '@thaw/common/features/testing/pack-store-contract.ts';
+import { recordingPacks } from '@thaw/results/output-folder/used-packs.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { recordingPacks } from '../output/used-packs.ts';
 import { claimMilliseconds, claimRoom, type Room } from './claim-room.ts';
 import { workspaceStore } from './workspace-store.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { BlobPeer__Output } from '@thaw/proto/gen/thaw/v1/BlobPeer.ts';
-import { blobObserver, collectiveOptions, exchangeOptions } from './component-options.ts';
 import type { CommsOptions } from '@thaw/training/link/messages.ts';
+import { blobObserver, collectiveOptions, exchangeOptions } from './component-options.ts';
 
 const identity = { incarnation: 'ab', name: 'trainer-0' };
 const certificates = { ca: 'ca', cert: 'cert', key: 'key' };

@@ -7,10 +7,10 @@ import { weightDigestCache } from '@thaw/common/tensors/weight-digests.ts';
 import { parseServerAddress, reachedAt } from '@thaw/common/wire/client/server-address.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { CollectiveServerOptions } from '@thaw/training/collective/server.ts';
+import type { CommsOptions } from '@thaw/training/link/messages.ts';
 import type { TrainerMetrics } from '../metrics.ts';
 import { blobCache } from './blobs/blob-cache.ts';
 import type { BlobExchangeOptions, BlobObserver } from './blobs/blob-exchange.ts';
-import type { CommsOptions } from '@thaw/training/link/messages.ts';
 import { brokerMilliseconds } from './reconnect-timeouts.ts';
 
 /** `job`: the uid of the job whose trainers are served. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { hangTimeout } from '@thaw/common/failures/time-limits.ts';
-import { exitWatch } from './exit-watch.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
+import { exitWatch } from './exit-watch.ts';
 
 const { aloneSeconds, compilingSeconds } = hangTimeout;
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { activitySecondsOf } from '@thaw/results/activities.ts';
-import { heartbeat, overlappedBeatsMax, sourceWatch } from './heartbeat.ts';
 import { newBoardBuffer, progressBoard } from '@thaw/training/link/progress-board.ts';
+import { heartbeat, overlappedBeatsMax, sourceWatch } from './heartbeat.ts';
 
 test("a heartbeat contains the trainer's progress metrics, with accuracy only if available", () => {
   const activitySeconds = activitySecondsOf(() => 2.5);

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { BlobExchange } from './blobs/blob-exchange.ts';
 import type { CommsRequests } from '@thaw/training/link/messages.ts';
+import type { BlobExchange } from './blobs/blob-exchange.ts';
 import { commsRequests, handleRequest, type RequestDependencies } from './requests.ts';
 
 const patience = { patienceSeconds: 10 };

@@ -6,9 +6,9 @@ import { freeBytes } from '@thaw/common/system/free-bytes.ts';
 import { fetchBlob, keepBlob } from '@thaw/common/wire/client/blob-client.ts';
 import type { RetryWindow } from '@thaw/common/wire/client/calls.ts';
 import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
+import { type CommsRequests, type FromComms, type ToComms, transferListOf } from '@thaw/training/link/messages.ts';
 import type { TrainerMetrics } from '../metrics.ts';
 import type { BlobExchange } from './blobs/blob-exchange.ts';
-import { type CommsRequests, type FromComms, type ToComms, transferListOf } from '@thaw/training/link/messages.ts';
 import type { Session } from './session.ts';
 
 export interface RequestDependencies {

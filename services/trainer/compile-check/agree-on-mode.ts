@@ -5,10 +5,10 @@ import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { CompileChoice } from '@thaw/job/compilation.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { InputBlock, LoadBlock } from '@thaw/training/cache/input-level.ts';
+import { backwardLayersOf, chooseCompileMode } from '@thaw/training/compile-check/choose-mode.ts';
 import type { CommsLink } from '@thaw/training/link/comms-link.ts';
 import { probeSamples } from '@thaw/training/probe/probe.ts';
 import type { JobContext } from '@thaw/training/stage/job-context.ts';
-import { backwardLayersOf, chooseCompileMode } from '@thaw/training/compile-check/choose-mode.ts';
 import { runTrialProcess } from './trial-process.ts';
 
 interface CheckedJob {

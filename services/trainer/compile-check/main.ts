@@ -5,8 +5,8 @@ import { constants } from 'node:os';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { observeEngine } from '@thaw/engine/create-engine.ts';
 import { loadWithKoffi } from '@thaw/engine/tensorflow/library.ts';
-import { fetchJob, withWeights } from '@thaw/training/stage/job-context.ts';
 import { reportActivity } from '@thaw/engine/watchdog/report-activity.ts';
+import { fetchJob, withWeights } from '@thaw/training/stage/job-context.ts';
 import { activityDescriptor, type TrialReply, type TrialRequest } from './trial-process.ts';
 import { tryJob } from './try-job.ts';
 

@@ -6,10 +6,10 @@ import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { awaitExit } from '@thaw/common/system/await-exit.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
+import { unkillableError, watchChild } from '@thaw/engine/watchdog/watch-child.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { InputBlock } from '@thaw/training/cache/input-level.ts';
-import { unkillableError, watchChild } from '@thaw/engine/watchdog/watch-child.ts';
 import type { Trial } from '@thaw/training/compile-check/choose-mode.ts';
 
 export interface TrialRequest {

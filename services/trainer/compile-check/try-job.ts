@@ -12,16 +12,16 @@ import type { CompileMode } from '@thaw/job/compilation.ts';
 import { type ResolvedStage, regularStages } from '@thaw/schedule/resolved-stage.ts';
 import { hasFixedPositions } from '@thaw/training/cache/block-positions.ts';
 import type { LoadBlock } from '@thaw/training/cache/input-level.ts';
+import type { Trial } from '@thaw/training/compile-check/choose-mode.ts';
+import { forwardQuantity, type Quantity } from '@thaw/training/compile-check/quantities.ts';
+import { withoutRepeatedBlocks } from '@thaw/training/compile-check/short-model.ts';
+import { fillZeroMatrices, repeated, tryStep } from '@thaw/training/compile-check/try-program.ts';
 import { labelsOf } from '@thaw/training/data/labels.ts';
 import { distinctLengths, lengthsIn } from '@thaw/training/data/text-lengths.ts';
 import { batchOfProbe, bucketOfProbe, probeSamples, runProbe, withWindows } from '@thaw/training/probe/probe.ts';
 import { type JobContext, programOptions } from '@thaw/training/stage/job-context.ts';
 import { openJobEngine } from '@thaw/training/stage/load-job-model.ts';
 import { type JobModel, stageModel } from '@thaw/training/stage/stage-model.ts';
-import type { Trial } from '@thaw/training/compile-check/choose-mode.ts';
-import { forwardQuantity, type Quantity } from '@thaw/training/compile-check/quantities.ts';
-import { withoutRepeatedBlocks } from '@thaw/training/compile-check/short-model.ts';
-import { fillZeroMatrices, repeated, tryStep } from '@thaw/training/compile-check/try-program.ts';
 
 /** `loadBlock` returns the samples of the determinism check. */
 export async function tryJob(context: JobContext, mode: CompileMode, loadBlock: LoadBlock): Promise<Trial> {

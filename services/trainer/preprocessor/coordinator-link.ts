@@ -19,13 +19,13 @@ import type { PreprocessingJob__Output } from '@thaw/proto/gen/thaw/v1/Preproces
 import type { PreprocessingReport } from '@thaw/proto/gen/thaw/v1/PreprocessingReport.ts';
 import type { PreprocessingWork__Output } from '@thaw/proto/gen/thaw/v1/PreprocessingWork.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
-import { bucketClient } from '@thaw/training/link/bucket-client.ts';
-import type { CommsLink } from '@thaw/training/link/comms-link.ts';
-import { featureBucket } from '../comms/feature-bucket.ts';
-import { coordinatorSeconds } from '../comms/reconnect-timeouts.ts';
-import { sampleFetcher } from '@thaw/training/link/sample-fetcher.ts';
 import { downloadRequester } from '@thaw/training/data/lease-channel.ts';
 import { type SampleDownloads, sampleDownloads } from '@thaw/training/data/sample-downloads.ts';
+import { bucketClient } from '@thaw/training/link/bucket-client.ts';
+import type { CommsLink } from '@thaw/training/link/comms-link.ts';
+import { sampleFetcher } from '@thaw/training/link/sample-fetcher.ts';
+import { featureBucket } from '../comms/feature-bucket.ts';
+import { coordinatorSeconds } from '../comms/reconnect-timeouts.ts';
 
 export interface ConnectOptions extends ClientAccess {
   /** host:port. */

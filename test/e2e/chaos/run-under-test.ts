@@ -4,7 +4,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
+import { readRunAddress } from '@thaw/results/output-folder/run-address.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { engineFaultEnv } from '../../support/engine-fault.ts';

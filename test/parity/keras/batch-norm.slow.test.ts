@@ -7,6 +7,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
+import type { EngineModel } from '@thaw/engine/engine.ts';
 import { type Graph, graphVersion } from '@thaw/graph/graph.ts';
 import { addLayer } from '@thaw/graph/infer.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
@@ -16,9 +18,6 @@ import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { ImageSettings } from '@thaw/tasks/modalities/images/settings.ts';
 import { imageInput } from '@thaw/tasks/modalities/images/to-input.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { EngineModel } from '@thaw/engine/engine.ts';
-import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import {
   pooledMoments,
   type StatisticsRule,
@@ -26,6 +25,7 @@ import {
   updateRunningStatistics,
 } from '@thaw/training/state/batch-statistics.ts';
 import { holdStatistics, type TrainState } from '@thaw/training/state/train-state.ts';
+import { randomWeights } from '@thaw/training/testing/small-model.ts';
 import { kerasPython } from '../../support/keras.ts';
 import { relativeDistance } from '../../support/tensor-distance.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';

@@ -8,8 +8,8 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import type { EngineKind } from '@thaw/common/environment/installed-image.ts';
-import { type ClassLoss, lossesOfClasses } from '@thaw/tasks/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/engine/create-engine.ts';
+import { type ClassLoss, lossesOfClasses } from '@thaw/tasks/objectives/classification/losses.ts';
 import { kerasPython } from '../../support/keras.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { createEngine } from '@thaw/engine/create-engine.ts';
+import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { randomPixels, randomWeights, smallClasses, smallGraph } from '@thaw/training/testing/small-model.ts';
 import { agreement, farthest } from './agreement.ts';
 import { mirrored } from './kinks.ts';

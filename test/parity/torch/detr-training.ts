@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import type { Boxes } from '@thaw/common/labels/label.ts';
 import type { Tensor } from '@thaw/common/tensors/tensor.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 import { selectTrainable } from '@thaw/graph/stages/select.ts';
 import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import type { ToInput } from '@thaw/tasks/modalities/modality.ts';
 import { setPrediction } from '@thaw/tasks/objectives/object-detection/set-prediction/set-loss.ts';
-import { createEngine } from '@thaw/engine/create-engine.ts';
 import { uniform } from './synthetic-weights.ts';
 
 export const tinyCase = {

@@ -6,8 +6,8 @@ import { crc32 } from 'node:zlib';
 import * as tf from '@tensorflow/tfjs-core';
 import type { NamedTensor } from '@thaw/common/tensors/safetensors.ts';
 import type { Weights } from '@thaw/common/tensors/tensor.ts';
-import type { Graph } from '@thaw/graph/graph.ts';
 import { compile, execute } from '@thaw/engine/model/execute.ts';
+import type { Graph } from '@thaw/graph/graph.ts';
 
 /** Tensor shapes by PyTorch name. */
 export type TorchShapes = Readonly<Record<string, readonly [dtype: string, ...shape: number[]]>>;

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { timmArchitectures } from '@thaw/models/families.ts';
 import { createEngine } from '@thaw/engine/create-engine.ts';
+import { timmArchitectures } from '@thaw/models/families.ts';
 import { distanceFrom, recordedModels } from '../../support/synthetic-timm.ts';
 import { peftPython } from '../../support/torch.ts';
 

@@ -3,7 +3,7 @@
 
 import path from 'node:path';
 import { drawingsMarkName } from '@thaw/results/migration/unmarked-outputs.ts';
-import { readMarks } from '../../own-outputs/output-marks.ts';
+import { readMarks } from '@thaw/results/output-marks.ts';
 import { kindOf, resolveListed, storageOf } from '../../storage/mounts.ts';
 import { type Entry, isSystemEntry } from '../../storage/storage.ts';
 import { FileSpellings } from './file-spellings.ts';

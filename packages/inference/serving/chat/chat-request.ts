@@ -1,8 +1,8 @@
 // Parses a chat completion request. Unsupported fields that would affect the reply are rejected by name, never ignored.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { defaultSampling } from '@thaw/engine/text-generation/sample-token.ts';
+import type { Turn } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { z } from 'zod';
 import { InvalidField } from './chat-errors.ts';
 

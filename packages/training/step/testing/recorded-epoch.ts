@@ -1,6 +1,7 @@
 // Test fixture: an epoch over two small shards with a one-feature stub model, which records a member's actions.
 
 import { sumVectors } from '@thaw/common/wire/frames/announcement.ts';
+import type { MicroBatch, ShardWork, StageProgram } from '@thaw/engine/engine.ts';
 import { blockSize } from '@thaw/graph/block-size.ts';
 import { noStatistics, type StatisticsLayout } from '@thaw/graph/stages/batch-statistics.ts';
 import { tensorLayout } from '@thaw/graph/weights/tensor-layout.ts';
@@ -12,11 +13,10 @@ import { packMetrics } from '@thaw/tasks/evaluation/step-metrics.ts';
 import type { FeatureSource } from '../../cache/feature-source.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { programSource } from '../../cache/program-source.ts';
+import type { StepDone } from '../../checkpoints/checkpoints.ts';
 import type { Collective, Generation, ShardContribution, StepResult } from '../../collective/collective.ts';
 import type { CommsLink } from '../../link/comms-link.ts';
 import { newBoardBuffer, progressBoard } from '../../link/progress-board.ts';
-import type { MicroBatch, ShardWork, StageProgram } from '@thaw/engine/engine.ts';
-import type { StepDone } from '../../checkpoints/checkpoints.ts';
 import type { JobContext } from '../../stage/job-context.ts';
 import type { StageRuntime } from '../../stage/stage-runtime.ts';
 import { trainEpoch } from '../epoch.ts';

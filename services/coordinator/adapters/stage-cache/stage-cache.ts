@@ -6,10 +6,10 @@ import { readFile } from 'node:fs/promises';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
+import { type BlobStore, diskBlobStore } from '@thaw/results/output-folder/blob-store.ts';
 import { statesAfter, statesOf } from '../../core/state/cached-stage.ts';
 import type { StageResult } from '../../core/state/state.ts';
 import type { StageCache, StageKeys } from '../../runtime/ports.ts';
-import { type BlobStore, diskBlobStore } from '../blob-store.ts';
 import { entriesToEvict } from './limits.ts';
 import { decodeStageFile, encodeStageFile, type StageFile } from './stage-file.ts';
 import {

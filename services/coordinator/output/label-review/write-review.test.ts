@@ -4,12 +4,12 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { readManifest, writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { indexDataset } from '@thaw/datasets/index-dataset.ts';
+import { claimOutput } from '@thaw/results/output-folder/claim-folder.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { encodeScores, reviewedSamples } from '@thaw/tasks/probes/label-review/label-scores.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { resolvedTinyJob } from '../../../../test/support/fixtures/resolved-tiny-job.ts';
 import { folderWith } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { claimOutput } from '../output-folder.ts';
 import { writeLabelReview } from './write-review.ts';
 
 const rows = Array.from({ length: 60 }, (_, i) => ({

@@ -8,9 +8,11 @@ import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { messageOf } from '@thaw/common/errors/thaw-error.ts';
 import { writeAtomicWith } from '@thaw/common/system/write-file.ts';
 import { type Cell, csvLines } from '@thaw/common/text/csv-text.ts';
-import { digestOfFile, markOutputs } from '@thaw/datasets/own-outputs/output-marks.ts';
 import { perSplit } from '@thaw/datasets/splits/per-split.ts';
 import type { LabelScores__Output } from '@thaw/proto/gen/thaw/v1/LabelScores.ts';
+import type { BlobStore } from '@thaw/results/output-folder/blob-store.ts';
+import { clearTables } from '@thaw/results/output-folder/review-tables.ts';
+import { digestOfFile, markOutputs } from '@thaw/results/output-marks.ts';
 import type { LabelReview, SuspiciousLabel } from '@thaw/results/report.ts';
 import {
   bySuspicion,
@@ -18,9 +20,7 @@ import {
   type ReviewedSample,
   reviewedSamples,
 } from '@thaw/tasks/probes/label-review/label-scores.ts';
-import type { BlobStore } from '../../adapters/blob-store.ts';
 import { type InputCells, openInputCells, type ReviewedJob } from './input-cells.ts';
-import { clearTables } from './table-files.ts';
 
 export interface ReviewOptions {
   readonly out: string;

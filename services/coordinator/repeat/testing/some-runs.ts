@@ -3,9 +3,9 @@
 import path from 'node:path';
 import { makeFolder, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { writeSavedJob } from '@thaw/plan/save-job.ts';
+import { writeJobMarker } from '@thaw/results/output-folder/claim-folder.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { writeJobMarker } from '../../output/output-folder.ts';
-import { writeSavedJob } from '../../output/saved-job.ts';
 import { aPreparedJob } from '../../testing/a-prepared-job.ts';
 import { aStage } from '../../testing/builders.ts';
 

@@ -8,8 +8,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { connectBlobs } from '@thaw/common/wire/client/connect.ts';
 import { noBlobs } from '@thaw/coordinator/testing/no-blobs.ts';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
-import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { coordinatorWith } from '@thaw/training/testing/loopback-coordinator.ts';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { download } from './download.ts';
 import { type GrowingBlob, growingBlob } from './growing-blob.ts';
 

@@ -6,9 +6,9 @@
 import { randomBytes } from 'node:crypto';
 import { readFile, rm } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { isRunning, processIdentity } from '@thaw/common/system/running-process.ts';
-import { createExclusive } from '@thaw/common/system/write-file.ts';
+import { ThawError } from '../errors/thaw-error.ts';
+import { isRunning, processIdentity } from './running-process.ts';
+import { createExclusive } from './write-file.ts';
 
 /** Maximum number of reads of an empty lock file. A lock is briefly empty between its creation and the write. */
 const writeAttemptsMax = 10;

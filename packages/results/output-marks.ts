@@ -5,8 +5,8 @@ import { createReadStream, readFileSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import path from 'node:path';
 import { failStorage } from '@thaw/common/errors/storage-failed.ts';
-import { drawingsMarkName } from '@thaw/results/migration/unmarked-outputs.ts';
 import { z } from 'zod';
+import { drawingsMarkName } from './migration/unmarked-outputs.ts';
 
 export const marksName = '.thaw-outputs';
 

@@ -3,8 +3,8 @@
 
 import { rm } from 'node:fs/promises';
 import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
-import { resultFiles } from '@thaw/results/result-files.ts';
-import { readRecord } from '@thaw/results/run-files.ts';
+import { resultFiles } from '../result-files.ts';
+import { readRecord } from '../run-files.ts';
 
 const addressVersion = 1;
 

@@ -4,8 +4,8 @@
 import { readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { pathExists } from '@thaw/common/system/path-exists.ts';
-import { isUnedited } from '@thaw/datasets/own-outputs/output-marks.ts';
-import { resultFiles } from '@thaw/results/result-files.ts';
+import { isUnedited } from '../output-marks.ts';
+import { resultFiles } from '../result-files.ts';
 
 const stem = path.basename(resultFiles('').labelReview, '.csv');
 const tableName = new RegExp(String.raw`^${stem}(-\d+)?\.csv$`);

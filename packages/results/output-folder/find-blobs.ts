@@ -4,7 +4,7 @@ import { open, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type Digest, digestOfFileName } from '@thaw/common/data/digest.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
-import { diskBlobStore } from '../adapters/blob-store.ts';
+import { diskBlobStore } from './blob-store.ts';
 
 /** Skips corrupt blobs. Throws StorageFailed, because a blob that is overlooked is deleted as a leftover. */
 export async function* blobsStartingWith(folder: string, prefix: string) {

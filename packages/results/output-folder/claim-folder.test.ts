@@ -3,9 +3,9 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
-import { resultFiles } from '@thaw/results/result-files.ts';
-import { ownSweepFiles } from '@thaw/results/sweep-files.ts';
-import { claimOutput, readJobMarker, reclaimOutput, removeStates, stateOf, writeJobMarker } from './output-folder.ts';
+import { resultFiles } from '../result-files.ts';
+import { ownSweepFiles } from '../sweep-files.ts';
+import { claimOutput, readJobMarker, reclaimOutput, removeStates, stateOf, writeJobMarker } from './claim-folder.ts';
 import { readRunAddress, writeRunAddress } from './run-address.ts';
 
 let folder = '';

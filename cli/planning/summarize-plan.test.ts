@@ -8,7 +8,7 @@ import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
-import { planSummary } from './plan-summary.ts';
+import { planSummary } from './summarize-plan.ts';
 
 /** The job with two clips of three crops for each sample of the test set. */
 function withTestViews({ job, ...others }: PreparedJob): PreparedJob {

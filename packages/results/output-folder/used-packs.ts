@@ -6,7 +6,7 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { indexRange, isPackName, type PackLevel } from '@thaw/common/features/pack.ts';
 import type { PackFolder } from '@thaw/common/features/pack-folder.ts';
-import { resultFiles } from '@thaw/results/result-files.ts';
+import { resultFiles } from '../result-files.ts';
 
 export function recordingPacks(store: PackFolder, out: string): PackFolder {
   const recorded = new Set<string>();

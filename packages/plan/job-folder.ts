@@ -6,7 +6,7 @@ import { uncheckedFileSources } from '@thaw/cluster/job-sources.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
-import type { JobText } from './saved-job.ts';
+import type { JobText } from '@thaw/results/output-folder/saved-job.ts';
 
 /** Returns the base folder of the run whose output folder is now at `out`. */
 export function jobFolder({ jobText, fileName, set, baseDir }: JobText, out: string): string {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { readFloatTensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { aPreparedJob } from '../testing/a-prepared-job.ts';
+import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { finalWeights, trainedTensors, weightsDigest } from './final-weights.ts';
 
 const { graph, weights } = aPreparedJob({ stages: [] });

@@ -4,8 +4,8 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, writeFile } from 'node:fs/promises';
 import { writeAtomicWith } from '@thaw/common/system/write-file.ts';
-import { resultFiles } from '@thaw/results/result-files.ts';
-import { readOptional } from '@thaw/results/run-files.ts';
+import { resultFiles } from '../result-files.ts';
+import { readOptional } from '../run-files.ts';
 
 const tokenBytes = 32;
 const secretMode = 0o600;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
-import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { resultFiles } from '../result-files.ts';
 import { readRunAddress, removeRunAddress, writeRunAddress } from './run-address.ts';
 
 const where = { address: '127.0.0.1:4711', pid: 7, uid: '01TEST' };

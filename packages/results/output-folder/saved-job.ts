@@ -1,14 +1,12 @@
-// Saves a run's job in its output folder. A resume starts from the resolved job, and compares the job file with its own.
+// A run's job, as its output folder stores it. A resume starts from the resolved job, and compares the job file with its own.
 
-import { digestOfJson } from '@thaw/common/data/digest.ts';
+import type { Digest } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import type { SettingChange } from '@thaw/job/corrections.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
-import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { migrateSavedJob } from '@thaw/results/migration/saved-job.ts';
-import { resultFiles } from '@thaw/results/result-files.ts';
-import { readRecord } from '@thaw/results/run-files.ts';
+import { migrateSavedJob } from '../migration/saved-job.ts';
+import { resultFiles } from '../result-files.ts';
+import { readRecord } from '../run-files.ts';
 import { blobsStartingWith } from './find-blobs.ts';
 
 export const savedJobVersion = 2;
@@ -27,9 +25,9 @@ export interface SavedJob extends JobText {
   readonly version: typeof savedJobVersion;
   /** A release that can finish the run. */
   readonly release: string;
-  readonly jobDigest: PreparedJob['jobDigest'];
+  readonly jobDigest: Digest;
   readonly resolved: ResolvedJob;
-  readonly modelDigest: PreparedJob['modelDigest'];
+  readonly modelDigest: Digest;
   /** Set if the same pretrained model can have another digest in this release. */
   readonly hasOtherModelReader?: true;
   /** Commit of a hub model. A resumed run uses this commit even if the branch has moved. */
@@ -42,34 +40,6 @@ export interface SavedJob extends JobText {
   readonly changes?: readonly SettingChange[];
   /** With --fresh: the Unix time in milliseconds before which cached stages are not reused. */
   readonly stagesSince?: number;
-}
-
-export async function writeSavedJob(
-  out: string,
-  text: JobText,
-  prepared: PreparedJob,
-  changes: readonly SettingChange[] = [],
-  stagesSince = 0,
-): Promise<void> {
-  const { jobText, fileName, baseDir, set } = text;
-  const { jobDigest, job, modelDigest, manifest, graph, previousGraph, plan } = prepared;
-  const commit = prepared.pretrained?.commit;
-  const saved: SavedJob = {
-    version: savedJobVersion,
-    release: plan.release,
-    ...{ jobText, fileName, baseDir, ...(set && { set }) },
-    resolved: job,
-    jobDigest,
-    modelDigest,
-    ...(plan.isModelUnverified && { hasOtherModelReader: true }),
-    ...(commit !== undefined && { modelCommit: commit }),
-    dataDigest: manifest.digest,
-    graphDigest: digestOfJson(graph),
-    ...(previousGraph && { previousGraphDigest: digestOfJson(previousGraph) }),
-    ...(changes.length > 0 && { changes }),
-    ...(stagesSince > 0 && { stagesSince }),
-  };
-  await writeJsonAtomic(resultFiles(out).givenJob, saved, 'saving the job file in the output folder');
 }
 
 /** Reads a run's job. Throws OutputConflict if the folder holds none, VersionUnknown or StorageFailed. */

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { it } from 'node:test';
+import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
+import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { resultFiles } from '@thaw/results/result-files.ts';
+import { writeSavedJob } from '@thaw/plan/save-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { aPreparedJob } from '../testing/a-prepared-job.ts';
-import { aStage } from '../testing/builders.ts';
-import { readSavedJob, writeSavedJob } from './saved-job.ts';
+import { resultFiles } from '../result-files.ts';
+import { readSavedJob } from './saved-job.ts';
 
 const prepared = aPreparedJob({ stages: [aStage()] });
 const text = { jobText: 'kind: FineTuneJob', fileName: 'job.yaml', baseDir: '/jobs' };

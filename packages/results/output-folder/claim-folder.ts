@@ -6,15 +6,15 @@ import path from 'node:path';
 import { makePrivate } from '@thaw/common/environment/cache-directory.ts';
 import { failStorage, storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { withLockFile } from '@thaw/common/system/lock-file.ts';
 import { fileSize, pathExists } from '@thaw/common/system/path-exists.ts';
 import { isRunning, processIdentity } from '@thaw/common/system/running-process.ts';
 import { makeFolder, temporarySuffix, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
-import { resultFiles } from '@thaw/results/result-files.ts';
-import { readRecord } from '@thaw/results/run-files.ts';
-import { ownSweepFiles, sweepFiles } from '@thaw/results/sweep-files.ts';
-import { withLockFile } from '../adapters/lock-file.ts';
-import { correctedTables } from './label-review/table-files.ts';
+import { resultFiles } from '../result-files.ts';
+import { readRecord } from '../run-files.ts';
+import { ownSweepFiles, sweepFiles } from '../sweep-files.ts';
+import { correctedTables } from './review-tables.ts';
 
 const markVersion = 1;
 

@@ -3,8 +3,8 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { folderWith, temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { folderWith, temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { jobFolder, withMovedHint } from './job-folder.ts';
 
 test("a run's model and data files are found after its project folder was moved", async (context) => {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
-import { resultFiles } from '@thaw/results/result-files.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { resultFiles } from '../result-files.ts';
 import { openToken, readToken } from './job-token.ts';
 
 it('the job token is created once per output folder, readable only by its owner', async (context) => {
