@@ -6,7 +6,7 @@ import { images, thawImage, trainerImage } from './image-list.ts';
 test('every compiled program ships in at least one container image', () => {
   const programs = new Set(images.flatMap((image) => image.programs));
   assert.deepEqual([...programs].sort(), Object.keys(programSources).sort());
-  const foreign = thawImage.programs.filter((name) => programSources[name].startsWith('@thaw/trainer/'));
+  const foreign = thawImage.programs.filter((name) => /^@thaw\/train(er|ing)\//.test(programSources[name]));
   assert.deepEqual(foreign, ['loading', 'preprocessor']);
 });
 

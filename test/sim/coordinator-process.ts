@@ -112,8 +112,6 @@ export class CoordinatorProcess {
     const names = this.#world.chance('names');
     const runToken = names.hex(16);
     this.state = { ...stored, term: stored.term + 1, coordinatorId: names.hex(16) };
-    // A restored job may repeat the extraction pass, which uses more trainers. A real launcher follows the job's status.
-    this.#world.time.after(10_000, () => this.#world.launcher.fill(0));
     if (takesOver && stored.eventSequence > 0) {
       this.#takeOver(stored);
       return;
@@ -194,6 +192,7 @@ export class CoordinatorProcess {
   #store(state: JobState, effects: readonly Effect[]): void {
     const left = (): void => {
       this.#world.checks.decided(this.state);
+      this.#world.launcher.follow();
       for (const effect of effects) this.#perform(effect);
       this.#isTurning = false;
       this.#turn();

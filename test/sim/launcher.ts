@@ -12,6 +12,7 @@ export class Launcher {
   readonly #world: World;
   #pids = 100;
   #starting = 0;
+  #trainersMax = Number.POSITIVE_INFINITY;
   wanted: number;
 
   constructor(world: World) {
@@ -22,6 +23,13 @@ export class Launcher {
   scale(wanted: number): void {
     this.wanted = wanted;
     this.fill(0);
+  }
+
+  /** Starts trainers when the job's status asks for more, as a restored job does if it repeats the extraction pass. */
+  follow(): void {
+    const before = this.#trainersMax;
+    this.#trainersMax = usableTrainers(this.#world.coordinator.state);
+    if (this.#trainersMax > before) this.fill(0);
   }
 
   /** Starts missing trainers after a delay. */

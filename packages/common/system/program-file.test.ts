@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { compiledScript } from '../../../test/support/compiled-script.ts';
 import { repositoryRoot } from '../../setup/locations.mjs';
 
-const script = `import { programIdentity } from './program-file.ts';
+const script = `import { programIdentity } from '@thaw/common/system/program-file.ts';
 console.log(programIdentity(), programIdentity());`;
 
 const node = async (...args: readonly string[]): Promise<string> =>
