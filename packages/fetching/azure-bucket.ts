@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import type { BlobItem, ContainerClient, UserDelegationKey } from '@azure/storage-blob';
 import { md5Etag } from '@thaw/common/data/etag-stamp.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
-import { type AzureAccount, azureAccount } from './azure-account.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import {
   type Bucket,
   type KeyPage,
@@ -186,4 +186,35 @@ function statusOf(thrown: unknown): number | undefined {
   const { statusCode, message } = thrown as Error & { readonly statusCode?: number };
   // Entra ID has rejected the login, such as that of a service account without a federated credential.
   return statusCode ?? (/\bAADSTS(?!90033|90055)\d+/.test(message) ? 401 : undefined);
+}
+
+interface AzureAccount {
+  readonly name: string;
+  /** The URL of its blob service, without a trailing slash. */
+  readonly endpoint: string;
+  readonly key?: string | undefined;
+}
+
+/** Reads the storage account of az:// addresses from the variables of Azure's CLI. Throws SettingInvalid. */
+function azureAccount(variables: NodeJS.ProcessEnv): AzureAccount {
+  const given = (name: string): string | undefined => variables[`AZURE_STORAGE_${name}`]?.trim() || undefined;
+  const pairs = (given('CONNECTION_STRING') ?? '').split(';').map((pair) => pair.split(/=(.*)/s, 2));
+  const fields: Readonly<Record<string, string | undefined>> = Object.fromEntries(pairs);
+  const [name, key] = [fields.AccountName ?? given('ACCOUNT'), fields.AccountKey ?? given('KEY')];
+  if (!key && (fields.SharedAccessSignature ?? given('SAS_TOKEN')))
+    throw invalid(
+      'SAS_TOKEN',
+      'found a shared access signature, which every trainer would get; expected a login or AZURE_STORAGE_KEY',
+    );
+  if (name === undefined)
+    throw invalid('ACCOUNT', 'not set; expected the storage account of the container in az://CONTAINER/PATH');
+  if (!/^[a-z0-9]{3,24}$/.test(name)) throw invalid('ACCOUNT', 'expected 3 to 24 lowercase letters and digits');
+  const endpoint = fields.BlobEndpoint ?? `https://${name}.blob.${fields.EndpointSuffix ?? 'core.windows.net'}`;
+  if (!/^https?:\/\/[^?#@\s]+$/.test(endpoint) || !URL.canParse(endpoint))
+    throw invalid('CONNECTION_STRING', 'found an invalid BlobEndpoint; expected http(s)://HOST');
+  return { name, key, endpoint: endpoint.replace(/\/+$/, '') };
+}
+
+function invalid(variable: string, what: string): ThawError {
+  return new ThawError('SettingInvalid', `AZURE_STORAGE_${variable}: ${what}`);
 }

@@ -7,9 +7,9 @@ import { posix } from 'node:path';
 import type { FileMetadata, GetFilesOptions } from '@google-cloud/storage';
 import { md5Etag } from '@thaw/common/data/etag-stamp.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
+import { fetchExternal } from '@thaw/common/network/external-fetch.ts';
 import type { AuthClient, DownscopedClient } from 'google-auth-library';
 import { type Bucket, type KeyPage, type KeyRequest, outputMark, requestSeconds, uploadPartBytes } from './bucket.ts';
-import { uploadResumable } from './google-upload.ts';
 import { type Access, renewed, sdkRequests } from './sdk-requests.ts';
 
 const origin = 'https://storage.googleapis.com';
@@ -162,4 +162,30 @@ async function listKeys({ bucket }: Clients, { prefix, isFlat, after, token, key
 function statusOf(thrown: unknown): number | undefined {
   const { code, status, response } = thrown as { code?: unknown; status?: unknown; response?: { status?: unknown } };
   return [code, status, response?.status].map(Number).find((one) => one >= 300 && one < 600);
+}
+
+interface UploadPart {
+  readonly part: Uint8Array;
+  readonly offset: number;
+  readonly isLast: boolean;
+}
+
+/** The status with which the server asks for the next part. */
+const incomplete = 308;
+
+/**
+ * Sends one part of a resumable upload to Google Cloud Storage. The SDK's stream cannot repeat a part after it has
+ * failed. The session's URL needs no credentials. A part may be repeated, because the server ignores the bytes that it
+ * has.
+ */
+async function uploadResumable(session: URL, { part, offset, isLast }: UploadPart): Promise<void> {
+  const end = offset + part.length;
+  const range = `bytes ${part.length > 0 ? `${offset}-${end - 1}` : '*'}/${isLast ? end : '*'}`;
+  const signal = AbortSignal.timeout(1000 * requestSeconds(part.length));
+  const init = { method: 'PUT', headers: { 'content-range': range }, body: part, redirect: 'manual', signal } as const;
+  const response = await fetchExternal(session, init);
+  const [{ status, statusText, headers }] = [response, await response.arrayBuffer()];
+  if (status !== incomplete && !response.ok) throw Object.assign(new Error(statusText), { status });
+  if (isLast ? !response.ok : headers.get('range') !== `bytes=0-${end - 1}`)
+    throw new Error(`the server has stored only a part of ${end} bytes`);
 }

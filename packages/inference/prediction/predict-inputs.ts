@@ -4,9 +4,10 @@
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { csvLines } from '@thaw/common/text/csv-text.ts';
+import { csvLines, formulaSafePath } from '@thaw/common/text/csv-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { markTable } from '@thaw/datasets/own-outputs/mark-file.ts';
+import { isMountedPath, mountedAddress } from '@thaw/datasets/storage/mounts.ts';
 import type { Modality } from '@thaw/tasks/modalities/modality.ts';
 import { readText } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { inferenceCommand, labelRulesOf, modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
@@ -35,7 +36,7 @@ import { createLocalizer, drawsSegments } from './localizer.ts';
 import { csvDestinations, drawingDestinations, errorsSuffix } from './prediction-destinations.ts';
 import { PredictionView, type SavedPrediction, type ViewOptions } from './prediction-view.ts';
 import { type NamedPrediction, predictionsCsv } from './predictions-csv.ts';
-import { nameWithoutRange, sampleCells } from './sample-cells.ts';
+import { pathFrom } from './segments-csv.ts';
 
 export interface PredictOptions extends ViewOptions, QuestionOptions, DeviceChoice {
   /** Path or address of the CSV file to write. */
@@ -208,4 +209,36 @@ function hasQuestions(task: TaskName, { question, context }: QuestionOptions): b
 function stdinOf({ stdin }: World, { noun }: Modality): string {
   if (!stdin.isTTY) return fromStdin;
   throw new ThawError('SourceNotFound', `found no input; expected ${noun}s as files, in a folder, or on stdin`);
+}
+
+/**
+ * Identifies a sample in the CSV file of `thaw predict`. Its name is as in the input, so that the two can be joined. A
+ * table's paths start at its own folder, so a CSV file in another folder also needs each sample's path from there.
+ * `folder` is that of the CSV file; null in a bucket or a pipe.
+ */
+function sampleCells(
+  samples: readonly NamedFile[],
+  folder: string | null,
+): (sample: NamedFile) => Pick<NamedPrediction, 'name' | 'path'> {
+  const pathOf = (sample: NamedFile): string | null =>
+    isMountedPath(sample.file) && !sample.piece ? mountedAddress(sample.file) : folder && pathFrom(folder, sample);
+  const hasPaths = samples.some((sample) => {
+    const [name, found] = [nameWithoutRange(sample), pathOf(sample)];
+    return found !== null && path.resolve(folder ?? '/', name) !== path.resolve(folder ?? '/', found);
+  });
+  return (sample) => {
+    const name = nameWithoutRange(sample);
+    const isPath = path.resolve(sample.file).endsWith(path.resolve('/', name));
+    return {
+      name: isPath ? formulaSafePath(name) : name,
+      ...(hasPaths && { path: formulaSafePath(pathOf(sample) ?? '') }),
+    };
+  };
+}
+
+/** A time range has columns of its own. */
+function nameWithoutRange({ name, timeRange }: NamedFile): string {
+  if (!timeRange) return name;
+  const isOwn = (range: string): boolean => Math.abs(Number.parseFloat(range) - timeRange.start) < 0.001;
+  return name.replace(/ [\d.]+-[\d.]*$/, (range) => (isOwn(range) ? '' : range));
 }

@@ -9,24 +9,33 @@ import { requireUnchanged } from '@thaw/common/tensors/safetensors-file.ts';
 import type { Tensor, Weights } from '@thaw/common/tensors/tensor.ts';
 import { createEngine } from '@thaw/engine/create-engine.ts';
 import { isCudaBuild, passesLibraryCheck } from '@thaw/engine/tensorflow/cuda-libraries.ts';
+import { upToEmbedding, wholePrefix } from '@thaw/graph/embedding-output.ts';
+import { modalityOf } from '@thaw/tasks/tasks.ts';
+import type { Trial } from '@thaw/training/compile-check/choose-mode.ts';
+import { forwardQuantity } from '@thaw/training/compile-check/quantities.ts';
+import { withoutRepeatedBlocks } from '@thaw/training/compile-check/short-model.ts';
+import { repeated } from '@thaw/training/compile-check/try-program.ts';
 import { receiveLease } from './borrowed-files.ts';
 import { type EmbeddingRunner, openEmbedder } from './embedding-runner.ts';
 import { frozenFeatures } from './frozen-features.ts';
 import { mappedWeights } from './mapped-weights.ts';
 import { measureTimes } from './measure-times.ts';
 import type {
+  BareModel,
   DescribedEngine,
   FromInference,
   InferenceModel,
   Notice,
   Reply,
   Request,
+  SampleInput,
   ToInference,
 } from './messages.ts';
 import { type ModelRunner, openModel } from './model-runner.ts';
 import { runRangeTest } from './range-test.ts';
+import { withContent } from './read-sample-input.ts';
 import { asReceived } from './sent-weights.ts';
-import { tryBackbone } from './try-backbone.ts';
+import { openSizedModels } from './sized-models.ts';
 import { tryBlocks } from './try-blocks.ts';
 
 export interface Parent {
@@ -202,4 +211,29 @@ export function loadedWeights(map = mappedWeights): LoadedWeights {
     },
     requireUnchanged: () => mappedFiles.forEach(requireUnchanged),
   };
+}
+
+/**
+ * One trial of the compilation check before inference: the backbone on a block of the user's samples. An unreadable
+ * sample leaves its row blank. Throws EngineUnavailable if repeated runs differ.
+ */
+async function tryBackbone(given: BareModel, samples: readonly SampleInput[]): Promise<Trial> {
+  const { graph, weights, task, preprocessing, gpus = 0, compileMode } = given;
+  const engine = await createEngine({ kind: given.engine, threads: 1, gpus, compileMode });
+  const models = await openSizedModels(
+    engine.loadModel(graph, weights, modalityOf(task).toInput(preprocessing)),
+    given,
+  );
+  const { model, blockSize, reader } = models.usual;
+  const input = new Uint8Array(blockSize * reader.rowBytes);
+  for (const [row, sample] of samples.entries()) {
+    const read = await withContent(models, sample, (bytes, timeRange) => models.read({ bytes, timeRange }));
+    if (typeof read !== 'string') input.set(read.bytes, row * reader.rowBytes);
+  }
+  const short = withoutRepeatedBlocks(graph, () => null);
+  const last = short.layers.findLast(({ path }) => path.startsWith('backbone/'));
+  const targets = [wholePrefix(upToEmbedding(short, last?.path ?? short.output))];
+  const program = model.onGraph(short).prefixProgram({ from: null, targets, blockSize });
+  const features = repeated(model, 'features', () => program.run(input)[0] as Float32Array);
+  return { gpu: engine.engineClass.gpu, quantities: [forwardQuantity('features', features)] };
 }

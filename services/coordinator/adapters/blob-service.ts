@@ -3,13 +3,17 @@
 
 import { type ServerReadableStream, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
 import { addressOf, hostOf, isLoopback } from '@thaw/common/environment/address.ts';
+import { retry } from '@thaw/common/errors/retry.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pieceDigests } from '@thaw/common/wire/blob-pieces.ts';
+import { callRetries } from '@thaw/common/wire/client/calls.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
+import { fetchChunks } from '@thaw/common/wire/client/fetch-pieces.ts';
+import { withPeer } from '@thaw/common/wire/client/peer-client.ts';
 import { errorStatus, unaryHandler } from '@thaw/common/wire/server/error-status.ts';
 import { type FetchCall, sendChunks } from '@thaw/common/wire/server/send-chunks.ts';
 import type { BlobPeer__Output } from '@thaw/proto/gen/thaw/v1/BlobPeer.ts';
-import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
+import type { BlobsClient, BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { HoldReply } from '@thaw/proto/gen/thaw/v1/HoldReply.ts';
 import type { HoldRequest__Output } from '@thaw/proto/gen/thaw/v1/HoldRequest.ts';
 import type { KeepReply } from '@thaw/proto/gen/thaw/v1/KeepReply.ts';
@@ -19,9 +23,8 @@ import type { LocateRequest__Output } from '@thaw/proto/gen/thaw/v1/LocateReques
 import type { PullRequest__Output } from '@thaw/proto/gen/thaw/v1/PullRequest.ts';
 import type { StoreChunk__Output } from '@thaw/proto/gen/thaw/v1/StoreChunk.ts';
 import type { StoreReply } from '@thaw/proto/gen/thaw/v1/StoreReply.ts';
-import type { BlobStore } from '@thaw/results/output-folder/blob-store.ts';
+import type { BlobStore, StoredBlob } from '@thaw/results/output-folder/blob-store.ts';
 import { type BlobHolders, createBlobHolders, type Holder } from '../runtime/blob-holders.ts';
-import { pullBlob } from './pull-blob.ts';
 
 export interface BlobTraffic {
   served(bytes: number): void;
@@ -181,4 +184,36 @@ async function pull(
     traffic.failed(error);
     reply(errorStatus(error));
   }
+}
+
+interface OfferedBlob {
+  /** The trainer's address as host:port. */
+  readonly address: string;
+  /** Name under which the trainer serves the blob. The digest is unknown until the transfer ends. */
+  readonly name: string;
+}
+
+/**
+ * Downloads a blob from a trainer into the store. Pulling is faster than an upload: the flow-control window of a Node
+ * gRPC server is only 64 KiB per round trip, while a client's is a hundred times larger. It resumes
+ * after a broken connection. Throws StorageFailed or the connection error.
+ */
+function pullBlob(store: BlobStore, { address, name }: OfferedBlob, access: ClientAccess): Promise<StoredBlob> {
+  let offset = 0;
+  const policy = callRetries(`downloading from ${address}`, {}, () => offset);
+  return store.write((append) => {
+    const pull = async (client: BlobsClient): Promise<void> => {
+      for await (const { data } of fetchChunks(client, { digest: name, offset })) {
+        await append(data);
+        offset += data.length;
+      }
+    };
+    const attempt = () =>
+      withPeer(address, access, pull).catch((thrown: unknown) => {
+        if (offset > 0 || thrown instanceof ThawError) throw thrown;
+        // A trainer that was never reached is not tried again.
+        throw new ThawError('TrainerLost', `cannot download from ${address}: ${toThawError(thrown).message}`);
+      });
+    return retry(attempt, policy);
+  });
 }

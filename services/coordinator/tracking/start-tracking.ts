@@ -8,14 +8,16 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { figuresPage } from '@thaw/pages/report/page/figures-page.ts';
+import { loggedEpochs, runHistory } from '@thaw/pages/run-history.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
+import { readOptional, readReport } from '@thaw/results/run-files.ts';
 import { jobParameters, withoutCredentials } from './job-parameters.ts';
 import { mlflowFolder } from './mlflow/mlflow-folder.ts';
 import { mlflowServer } from './mlflow/mlflow-server.ts';
-import type { MlflowStore } from './mlflow/mlflow-store.ts';
+import type { Artifact, MlflowStore } from './mlflow/mlflow-store.ts';
 import { openMlflowTracker } from './mlflow/mlflow-tracker.ts';
-import { runArtifacts } from './run-artifacts.ts';
 import { openTensorboard } from './tensorboard/tensorboard-folder.ts';
 import { type TrackedJob, type TrackedRun, trackRun } from './track-run.ts';
 
@@ -99,4 +101,21 @@ function userName(): string {
   } catch {
     return 'thaw';
   }
+}
+
+/**
+ * The files that a tracker gets from a finished run. Others can read a tracker, so they have no samples or file names.
+ * Returns the model card and the report's figures; nothing if the run has exported no model.
+ */
+async function runArtifacts(out: string): Promise<Artifact[]> {
+  const files = resultFiles(out);
+  const card = await readOptional(files.card, 'reading the model card');
+  if (card === null) return [];
+  const report = await readReport(out);
+  const log = await readOptional(files.events, 'reading the event log');
+  const history = runHistory(report.stages, loggedEpochs(log ?? ''));
+  return [
+    { name: 'model-card.md', text: card },
+    { name: 'figures.html', text: figuresPage({ report, history }) },
+  ];
 }

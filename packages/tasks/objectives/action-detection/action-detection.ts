@@ -1,10 +1,12 @@
 // Temporal action detection: predicts the class, start and end of each action in a long video.
 
+import type * as tf from '@tensorflow/tfjs-core';
 import { identityAffine } from '@thaw/common/labels/affine.ts';
 import type { Boxes } from '@thaw/common/labels/label.ts';
 import { notNegative } from '@thaw/common/schema/fields.ts';
 import type { HeadChoice } from '@thaw/common/schema/head-layer.ts';
 import { timeText } from '@thaw/common/text/number-text.ts';
+import type { Ops } from '@thaw/graph/layers/layer-kind.ts';
 import type { GridSize, OutputSpec } from '@thaw/graph/output-spec.ts';
 import { z } from 'zod';
 import { meanOf } from '../../evaluation/mean.ts';
@@ -13,9 +15,10 @@ import { requireFiniteOutputs } from '../finite-outputs.ts';
 import { gridOf } from '../grid-of.ts';
 import { boxIouMatching, matchPredictedBoxes, type SampleMatches } from '../object-detection/detection-task.ts';
 import { detectionEvaluation } from '../object-detection/evaluation.ts';
+import { baseDistance } from '../object-detection/fcos.ts';
+import { focalLosses } from '../object-detection/losses.ts';
 import { detectionsMax } from '../object-detection/match-boxes.ts';
-import type { EvaluatedVideo, Objective, PredictionContext } from '../objective.ts';
-import { actionDetectionLosses } from './losses.ts';
+import type { Batch, EvaluatedVideo, Objective, PredictionContext } from '../objective.ts';
 import { addSegmentTargets, decodeSegments, targetChannels } from './targets.ts';
 
 /** The confidence threshold of a model that stores none. */
@@ -132,4 +135,33 @@ function predictedSegments(
     })
     .filter(({ start, end }) => start < end)
     .sort((a, b) => a.start - b.start || b.score - a.score);
+}
+
+/**
+ * Temporal action detection losses: classification of each time step, and regression of segment boundaries. Sigmoid
+ * focal loss for classes (Lin et al., ICCV 2017), plus 1 - temporal IoU for segments.
+ */
+function actionDetectionLosses(ops: Ops, { outputs, targets: flat }: Batch, gamma: number): tf.Tensor {
+  const [samples = 0, , timeSteps = 0, channels = 0] = outputs.shape;
+  const classes = channels - 2;
+  const predicted = ops.reshape(outputs, [samples, timeSteps, channels]);
+  const targets = ops.reshape(flat, [samples, timeSteps, classes + 4]);
+  const sliceChannels = (of: tf.Tensor, from: number, size: number) =>
+    ops.slice(of, [0, 0, from], [samples, timeSteps, size]);
+  const classOutputs = sliceChannels(predicted, 0, classes);
+  const focal = focalLosses(ops, { outputs: classOutputs, wanted: sliceChannels(targets, 0, classes), gamma });
+  const classLoss = ops.mul(ops.sum(focal, -1, true), sliceChannels(targets, classes + 3, 1));
+  const distances = ops.mul(baseDistance, ops.exp(ops.clipByValue(sliceChannels(predicted, classes, 2), -6, 6)));
+  const segmentLoss = ops.mul(
+    temporalIouLoss(ops, distances, sliceChannels(targets, classes, 2)),
+    sliceChannels(targets, classes + 2, 1),
+  );
+  return ops.sum(ops.add(classLoss, segmentLoss), [1, 2]);
+}
+
+/** Both segments contain the time step, so the smaller distances define their intersection. */
+function temporalIouLoss(ops: Ops, predicted: tf.Tensor, targets: tf.Tensor): tf.Tensor {
+  const intersection = ops.sum(ops.minimum(predicted, targets), -1, true);
+  const union = ops.sum(ops.maximum(predicted, targets), -1, true);
+  return ops.sub(1, ops.div(intersection, union));
 }

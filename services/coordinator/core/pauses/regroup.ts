@@ -3,6 +3,7 @@
 
 import { dropPendingCheckpoints } from '../checkpoints/checkpoints.ts';
 import { regroupPass } from '../extraction/pass.ts';
+import { addToEarliest } from '../membership/assignment.ts';
 import { changeText, departingNames, stopText } from '../membership/change-text.ts';
 import {
   areAllLeaving,
@@ -12,6 +13,7 @@ import {
   isTraining,
   surplusMembers,
 } from '../membership/choose-members.ts';
+import { issueDirective } from '../membership/directive.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { usableTrainers } from '../membership/group-size.ts';
 import { withoutMember } from '../membership/members.ts';
@@ -26,7 +28,6 @@ import { hasEnoughTrainers, stillGathering } from './gathering.ts';
 import { halt, interruptedBy } from './halting.ts';
 import { canEndStep, isRestartFaster, requestHalt } from './planned-halt.ts';
 import { reconcileCacheWarmup } from './preparation.ts';
-import { resumeEvaluation } from './resume-evaluation.ts';
 import { onMemberLostAtPause, rollBackToCheckpoint } from './suspending.ts';
 
 /** Extends a decision with the necessary membership changes. `before` is the state before the decision. */
@@ -152,4 +153,21 @@ function reconcileIdle(state: JobState, now: number, isReplanned: boolean): Deci
   const directed: JobState = { ...others, directivesIssued: revision, idle: { revision, members: to, reason } };
   const entry = { kind: 'trainersIdle', trainers: members.map(({ name }) => name), reason } as const;
   return { state: isSame ? directed : record(directed, now, entry), effects: [{ kind: 'direct', to }] };
+}
+
+/**
+ * Continues an evaluation after the loss of members. The others keep their parts, and the sums that they have so far.
+ * Deals the lost members' parts out to the members of the state's generation. `work` was directed to `before`.
+ */
+function resumeEvaluation(state: JobState, work: Extract<Work, { kind: 'evaluate' }>, before: Generation): Decision {
+  const remaining = (state.generation as Generation).members.map(({ incarnation }) => incarnation);
+  const kept = work.partOwners.map((owner) => remaining.indexOf(before.members[owner]?.incarnation ?? ''));
+  const loads = remaining.map((_, member) => kept.filter((owner) => owner === member).length);
+  const slowdowns = remaining.map((one) => state.members.find(({ incarnation }) => incarnation === one)?.slowdown ?? 1);
+  const partOwners = kept.map((owner) => (owner >= 0 ? owner : addToEarliest(loads, slowdowns)));
+  return issueDirective(state, {
+    ...work,
+    partOwners,
+    firstRevision: work.firstRevision ?? state.directive?.revision ?? 0,
+  });
 }
