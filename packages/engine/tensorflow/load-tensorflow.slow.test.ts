@@ -11,14 +11,14 @@ import { loadTensorflow } from './load-tensorflow.ts';
 const skip = await skipWithoutTensorflow();
 
 const program = `
-import { createEngine } from '../create-engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 const { engineClass } = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
 console.log(engineClass.device);
 `;
 
 const products = `
 import * as tf from '@tensorflow/tfjs-core';
-import { createEngine } from '../create-engine.ts';
+import { createEngine } from '@thaw/engine/create-engine.ts';
 process.on('SIGWINCH', () => {});
 await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
 await tf.setBackend('tensorflow');
