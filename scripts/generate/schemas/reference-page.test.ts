@@ -15,16 +15,16 @@ function fieldNames({ properties = {}, items }: JsonSchema, shallow: readonly st
 }
 
 test('the job file reference page lists every field of the job schema', () => {
-  const rows = [...page.matchAll(/^\| \[?`([^`]+)`/gm)].map(([, name = '']) => name.split('.').at(-1) as string);
+  const rows = [...page.matchAll(/^ *- \[?`([^`]+)`/gm)].map(([, name = '']) => name);
   const named = [...page.matchAll(/ Has ((?:`\w+`, )+)as /g)].flatMap(([, names = '']) => names.match(/\w+/g) ?? []);
-  // Nested fields of the coordinator's pod and of Kubernetes lists are not listed.
-  const shallow = ['coordinator', 'tolerations', 'envFrom'];
+  // Nested fields of the pods that refer to the trainers' and of Kubernetes lists are not listed.
+  const shallow = ['coordinator', 'preprocessing', 'tolerations', 'envFrom'];
   assert.deepEqual([...rows, ...named].toSorted(), fieldNames(jobJsonSchema(), shallow).toSorted());
 });
 
 test('the job file reference page refers back to an already described field instead of repeating it', () => {
-  assert.match(page, /^\| `adamw` .* Has `learningRate`, .*`sgd`\. Has `beta1`, `beta2`, `epsilon`, .*`adam`/m);
-  assert.match(page, /^\| `metric` \| same as \[`metric`\]\(#spectrainschedulestagesadvanceon\) /m);
+  assert.match(page, /^- `adamw`: .* Has `learningRate`, .*`sgd`\. Has `beta1`, `beta2`, `epsilon`, .*`adam`/m);
+  assert.match(page, /^- `metric` \(same as \[`metric`\]\(#spectrainschedulestagesadvanceon\)\)/m);
 });
 
 test('every link on the reference page points to one of its headings', () => {
@@ -34,12 +34,6 @@ test('every link on the reference page points to one of its headings', () => {
   const links = [...new Set(Array.from(page.matchAll(/\]\(#([^)]+)\)/g), ([, target = '']) => target))];
   assert.ok(links.length > 5);
   assert.deepEqual(links.toSorted(), anchors.filter((anchor) => links.includes(anchor)).toSorted());
-});
-
-test('every table row in the generated job file reference has four cells', () => {
-  for (const line of page.split('\n').filter((text) => text.startsWith('| '))) {
-    assert.equal(line.replaceAll('\\|', '').split('|').length, 6, line);
-  }
 });
 
 const cases: [string, unknown, boolean][] = [
@@ -65,9 +59,9 @@ for (const [path, value, supported] of cases) {
 }
 
 test('the job file reference lists exactly the supported values of a field', () => {
-  assert.match(page, /^\| `task` \| `imageClassification`[^*]*\| \*\*required/m);
-  assert.match(page, /^\| `format` \| `imageFolder`, `csv`, `jsonl`, `webdataset` \| /m);
-  assert.match(page, /^\| `preset` \| .*`auto` \| /m);
-  assert.match(page, /^\| `retention.onExceed` \| `stop`, `rollback` \| /m);
-  assert.match(page, /^\| `l2` \| number ≥ 0 \| `0` \| L2/m);
+  assert.match(page, /^- `task` \(`imageClassification`[^*]*; \*\*required/m);
+  assert.match(page, /^- `format` \(`imageFolder`, `csv`, `jsonl`, `webdataset`\): /m);
+  assert.match(page, /^- `preset` \(.*`auto`\): /m);
+  assert.match(page, /^ {2}- `onExceed` \(`stop`, `rollback`\): /m);
+  assert.match(page, /^- `l2` \(number ≥ 0; default `0`\): L2/m);
 });

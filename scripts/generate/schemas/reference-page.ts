@@ -5,21 +5,21 @@ import { isChoice, type JsonSchema, jobJsonSchema } from '@thaw/job/schema/json-
 import { isSupported, type SchemaPath } from './supported.ts';
 import { typeText } from './type-text.ts';
 
-/** Objects with up to this many fields are listed in their parent's table; larger ones get their own section. */
+/** Objects with up to this many fields are listed under their parent; larger ones get their own section. */
 const inlineFieldsMax = 3;
 
 /** Enums with at least this many values are printed once and linked to afterwards. */
 const longListValuesMin = 8;
 
-/** Lists whose items Kubernetes defines. Their row names the fields. */
+/** Lists whose items Kubernetes defines. Their entry names the fields. */
 const podLists = ['tolerations', 'envFrom'];
 
 const intro = `<!-- Generated from packages/job/schema by \`npm run generate\`. Do not edit. -->
 
 # The job file
 
-A job is one YAML document. All fields are optional unless marked **required**. Unknown keys and values that this page
-does not list are rejected. If an object takes *exactly one key*, that key selects the variant:
+A job is one YAML document. All fields are optional unless marked **required**, and a field without a type is an object.
+Unknown keys and values are rejected. If an object takes *exactly one key*, that key selects the variant:
 \`{dense: {units: 128}}\`.
 
 This page shows the long form, which \`kubectl apply\` needs. The CLI also accepts the short form used in the
@@ -58,61 +58,78 @@ function sectionText(section: Section, inner: Section[], longLists: Map<string, 
   const { path, schema } = section;
   const title = path.length === 0 ? 'Top level' : `\`${printed(path)}\``;
   const choice = isChoice(schema) && !schema.description?.includes('exactly one key') ? 'Exactly one key.' : '';
-  // A nested object's description appears in the row that links here.
+  // A nested object's description appears in the entry that links here.
   const lines = [path.length === 0 ? schema.description : '', choice].filter((line) => line);
-  const table = rows(section, [], inner).map(([name = '', type = '', ...rest]) => {
+  const list = entries(section, 0, inner).map(({ name, depth, type, preset, meaning }) => {
     const first = longLists.get(type);
     if (!first && type.split('`, `').length >= longListValuesMin) longLists.set(type, `[${name}](#${anchor(path)})`);
-    return `| ${[name, first ? `same as ${first}` : type, ...rest].join(' | ')} |`;
+    const facts = [first ? `same as ${first}` : type, preset].filter((fact) => fact && fact !== 'object').join('; ');
+    return `${'  '.repeat(depth)}- ${name}${facts && ` (${facts})`}: ${meaning}`;
   });
-  const head = ['| field | type | default | meaning |', '| --- | --- | --- | --- |'];
-  return [`## ${title}`, '', ...(lines.length > 0 ? [lines.join(' '), ''] : []), ...head, ...table, ''].join('\n');
+  return [`## ${title}`, '', ...(lines.length > 0 ? [lines.join(' '), ''] : []), ...list, ''].join('\n');
 }
 
-/** The rows of an object's fields; `prefix` are the keys from the section's object to this one. */
-function rows({ path, schema }: Section, prefix: SchemaPath, inner: Section[]): string[][] {
+interface Entry {
+  readonly name: string;
+  /** The number of objects between the section's and this field. */
+  readonly depth: number;
+  readonly type: string;
+  /** The default, or that the field is required. */
+  readonly preset: string;
+  readonly meaning: string;
+}
+
+/** The entries of an object's fields, each followed by those of its own fields unless they get a section. */
+function entries({ path, schema }: Section, depth: number, inner: Section[]): Entry[] {
   const required = new Set(schema.required);
   return Object.entries(schema.properties ?? {}).flatMap(([key, field]) => {
     const fieldPath = [...path, key];
-    const name = [...prefix, key];
-    const fieldRow = row({ fieldPath, name, field, required: required.has(key) });
+    const entry = { ...entryOf(fieldPath, field, required.has(key)), depth };
     const object = field.type === 'array' ? field.items : field;
-    if (!object?.properties || Object.keys(object.properties).length === 0) return [fieldRow];
-    if (podLists.includes(key)) return [withSentence(fieldRow, `Has ${namesOf(object)}, as in a pod.`)];
-    const nested =
-      field.type === 'array' ? { path: [...fieldPath, '[]'], schema: object } : { path: fieldPath, schema: object };
-    const isSmall = Object.keys(object.properties).length <= inlineFieldsMax && !isChoice(object);
-    if (isChoice(schema) || (isSmall && field.type === 'object')) {
-      const { own, sentences } = withoutRepeats(schema, key, object);
-      return [sentences.reduce(withSentence, fieldRow), ...rows({ path: nested.path, schema: own }, name, inner)];
-    }
-    const twin = Object.entries(schema.properties ?? {}).find(([, other]) => other !== object && hasAll(other, object));
-    if (twin && field.type !== 'array') {
-      const [name] = twin;
-      const same = `Has ${namesOf(object)}, as in [\`${name}\`](#${anchor([...path, name])}).`;
-      return [withSentence(fieldRow, same)];
-    }
+    if (!object || countOf(object) === 0) return [entry];
+    if (podLists.includes(key)) return [withSentence(entry, `Has ${namesOf(object)}, as in a pod.`)];
+    const nestedPath = field.type === 'array' ? [...fieldPath, '[]'] : fieldPath;
+    const isSmall = countOf(object) <= inlineFieldsMax && !isChoice(object);
+    const isInline = isChoice(schema) || (isSmall && field.type === 'object');
+    const { own, sentences } = withoutRepeats(schema, { key, object, repeatsMin: isInline ? 1 : inlineFieldsMax + 1 });
+    const described = sentences.reduce(withSentence, entry);
+    const nested = { path: nestedPath, schema: own };
+    if (isInline || countOf(own) === 0) return [described, ...entries(nested, depth + 1, inner)];
     inner.push(nested);
-    return [[`[${fieldRow[0]}](#${anchor(nested.path)})`, ...fieldRow.slice(1)]];
+    return [{ ...described, name: `[${entry.name}](#${anchor(nestedPath)})` }];
   });
 }
 
+interface Repeats {
+  readonly key: string;
+  readonly object: JsonSchema;
+  /** Fewer common fields than this are listed again. */
+  readonly repeatsMin: number;
+}
+
 /** Removes the fields that an earlier sibling object also has, and returns sentences that refer to that sibling. */
-function withoutRepeats(parent: JsonSchema, key: string, object: JsonSchema): { own: JsonSchema; sentences: string[] } {
+function withoutRepeats(
+  parent: JsonSchema,
+  { key, object, repeatsMin }: Repeats,
+): { own: JsonSchema; sentences: string[] } {
   const own = { ...object.properties };
   const sentences: string[] = [];
   for (const [name, earlier] of Object.entries(parent.properties ?? {})) {
     if (name === key) break;
     const same = Object.entries(own).filter(([one, field]) => hasAll(earlier, { properties: { [one]: field } }));
-    if (same.length === 0) continue;
+    if (same.length < repeatsMin) continue;
     sentences.push(`Has ${namesOf({ properties: Object.fromEntries(same) })}, as in ${code(name)}.`);
     for (const [one] of same) delete own[one];
   }
   return { own: { ...object, properties: own }, sentences };
 }
 
-function withSentence(cells: readonly string[], sentence: string): string[] {
-  return [...cells.slice(0, -1), `${cells.at(-1)} ${sentence}`];
+function withSentence(entry: Entry, sentence: string): Entry {
+  return { ...entry, meaning: `${entry.meaning} ${sentence}` };
+}
+
+function countOf({ properties = {} }: JsonSchema): number {
+  return Object.keys(properties).length;
 }
 
 function namesOf({ properties = {} }: JsonSchema): string {
@@ -124,19 +141,14 @@ function hasAll({ properties = {} }: JsonSchema, { properties: wanted = {} }: Js
   return Object.entries(wanted).every(([key, field]) => JSON.stringify(properties[key]) === JSON.stringify(field));
 }
 
-interface Field {
-  readonly fieldPath: SchemaPath;
-  readonly name: SchemaPath;
-  readonly field: JsonSchema;
-  readonly required: boolean;
-}
-
-function row({ fieldPath, name, field, required }: Field): string[] {
-  const preset = field.default === undefined ? '' : code(JSON.stringify(field.default));
+function entryOf(fieldPath: SchemaPath, field: JsonSchema, isRequired: boolean): Omit<Entry, 'depth'> {
+  const value = JSON.stringify(field.default ?? {});
+  const preset = value === '{}' ? '' : `default ${code(value)}`;
   const isKnown = isSupported(fieldPath) || !isSupported(fieldPath.slice(0, -1));
   const mark = field.enum || isKnown || fieldPath.length < 2 ? '' : '*not supported* ';
-  const meaning = mark + (field.description ?? '').replaceAll(/[|*_<]/g, '\\$&');
-  return [code(printed(name)), typeText(field, fieldPath), required ? '**required**' : preset, meaning];
+  const meaning = mark + (field.description ?? '').replaceAll(/[*_<]/g, '\\$&');
+  const name = code(String(fieldPath.at(-1)));
+  return { name, type: typeText(field, fieldPath), preset: isRequired ? '**required**' : preset, meaning };
 }
 
 function printed(path: SchemaPath): string {
@@ -151,5 +163,5 @@ function anchor(path: SchemaPath): string {
 }
 
 function code(text: string): string {
-  return `\`${text.replaceAll('|', '\\|')}\``;
+  return `\`${text}\``;
 }

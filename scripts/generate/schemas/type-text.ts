@@ -1,4 +1,4 @@
-// Formats the type column of the job file reference: a field's type, bounds and allowed values.
+// Formats a field's type for the job file reference, with its bounds and allowed values.
 
 import type { JsonSchema } from '@thaw/job/schema/json-schema.ts';
 import { isSupported, type SchemaPath } from './supported.ts';
