@@ -12,7 +12,7 @@ import { headlineTable } from './benchmarks/headline-table.ts';
 import { exampleIndex } from './example-index.ts';
 import { tableOf } from './markdown-table.ts';
 import { modelTable } from './model-table.ts';
-import { outputTables } from './output-reference.ts';
+import { outputLists } from './output-reference.ts';
 import { sweepFields } from './schemas/sweep-fields.ts';
 
 const marked = /<!-- generated: (.+?) -->\n[\s\S]*?<!-- end -->/g;
@@ -26,14 +26,14 @@ export async function docTables(root: string): Promise<[string, string][]> {
   const names = ['README.md', ...docs.map((name) => `docs/${name}`)];
   const pages = await Promise.all(names.map((name) => readFile(path.join(root, name), 'utf8')));
   const tables = new Map<string, string>([
-    ['error codes', errorTable()],
+    ['error codes', errorList()],
     ['failure policy', policyTable()],
     ['time limits', timeLimitTable()],
-    ['fields of a sweep', tableOf(['field', 'default', 'meaning'], sweepFields())],
-    ['default rules', ruleTable()],
+    ['fields of a sweep', sweepFields().join('')],
+    ['default rules', ruleList()],
     ['networks', modelTable()],
     ['examples', await exampleIndex(root)],
-    ...outputTables(root),
+    ...outputLists(root),
     ['headline benchmarks', await headlineTable(root)],
     ...(await benchmarkTables(root)),
   ]);
@@ -43,13 +43,13 @@ export async function docTables(root: string): Promise<[string, string][]> {
   });
 }
 
-function ruleTable(): string {
-  const rows = allRules.map(({ name, when, sets, why, yieldsTo = [] }) => {
+function ruleList(): string {
+  const items = allRules.map(({ name, when, sets, why, yieldsTo = [] }) => {
     const fields = yieldsTo.map((field) => `\`${field}\``);
     const condition = fields.length > 0 ? `${when}; not with ${fields.join(', ')}` : when;
-    return [`\`${name}\``, condition, sets, why];
+    return `- **\`${name}\`** (${condition}): ${sets}. *${why}*\n`;
   });
-  return tableOf(['rule', 'when', 'sets', 'why'], rows);
+  return items.join('');
 }
 
 /** Throws for a marker without a table, a missing value, and a table without a marker on the benchmark page. */
@@ -89,9 +89,9 @@ function policyTable(): string {
   return tableOf(['error', 'action', 'response', 'the job fails if'], [...rows, others]);
 }
 
-function errorTable(): string {
-  const rows = Object.entries(errorCatalogue).map(([code, { retryable, summary, remedy }]) => {
-    return [`\`${code}\`${retryable ? ' (r)' : ''}`, summary, remedy];
-  });
-  return tableOf(['code', 'meaning', 'what to do'], rows);
+function errorList(): string {
+  const items = Object.entries(errorCatalogue).map(
+    ([code, { retryable, summary, remedy }]) => `- **\`${code}\`**${retryable ? ' (r)' : ''}: ${summary} ${remedy}\n`,
+  );
+  return items.join('');
 }

@@ -1,9 +1,8 @@
-// Generates the tables of docs/report.md from the TypeScript types of the report and the events, and their doc comments.
+// Generates the lists of docs/report.md from the TypeScript types of the report and the events, and their doc comments.
 
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { API, type Checker, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync';
-import { type Row, tableOf } from './markdown-table.ts';
 
 const folder = 'packages/results';
 const [reportFile, eventFile, endedFile] = ['report.ts', 'job-event.ts', 'run-ended.ts'];
@@ -19,10 +18,12 @@ interface Context {
   readonly checker: Checker;
   /** The path at which each object type was first listed, by the type's ID. */
   readonly listed: Map<number, string>;
+  /** The object or event in which each field was first described, by the field's name and comment. */
+  readonly described: Map<string, string>;
 }
 
-/** Returns the tables with their marker names. */
-export function outputTables(root: string): [string, string][] {
+/** Returns the lists with their marker names. */
+export function outputLists(root: string): [string, string][] {
   // A project of only these files loads several times faster than the repository's.
   const config = path.join(root, folder, 'tsconfig.reference.json');
   const files = [reportFile, eventFile, endedFile];
@@ -39,18 +40,19 @@ export function outputTables(root: string): [string, string][] {
       if (!symbol) throw new Error(`${folder}/${file} does not export ${name}`);
       return { type: checker.getDeclaredTypeOfSymbol(symbol), comment: symbol.getDocumentationComment(checker) };
     };
-    const context = { checker, listed: new Map<number, string>() };
-    const report = fieldRows(context, fieldsOf(context, exported(reportFile, 'Report').type), '');
+    const context = { checker, listed: new Map<number, string>(), described: new Map<string, string>() };
+    const report = fieldLines(context, fieldsOf(context, exported(reportFile, 'Report').type), '');
     const comments = eventComments(readFileSync(path.join(root, folder, eventFile), 'utf8'));
-    const events = [
-      ...variantsOf(exported(eventFile, 'LogEntry').type).map((type) => ({ type, comment: undefined })),
-      ...['RunEnded', 'RunUnfinished'].map((name) => exported(endedFile, name)),
-    ].map(({ type, comment }) => eventRow(context, type, (kind) => comment ?? comments.get(kind)));
-    const order = [...comments.keys(), 'runEnded'].map((kind) => `\`${kind}\``);
-    events.sort(([a], [b]) => order.indexOf(String(a)) - order.indexOf(String(b)));
+    const order = [...comments.keys()];
+    const logged = variantsOf(exported(eventFile, 'LogEntry').type)
+      .map((type) => ({ type, kind: kindOf(context, type) }))
+      .sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind))
+      .map(({ type, kind }) => ({ type, comment: comments.get(kind) }));
+    const ended = ['RunEnded', 'RunUnfinished'].map((name) => exported(endedFile, name));
+    const events = [...logged, ...ended].flatMap(({ type, comment }) => eventLines(context, type, comment));
     return [
-      ['fields of the report', tableOf(['field', 'type', 'description'], report)],
-      ['events', tableOf(['`kind`', 'description', 'fields'], events)],
+      ['fields of the report', `${report.join('\n')}\n`],
+      ['events', `${events.join('\n')}\n`],
     ];
   } finally {
     api.close();
@@ -65,36 +67,54 @@ function eventComments(source: string): Map<string, string> {
   );
 }
 
-function eventRow(context: Context, type: Type, commentOf: (kind: string) => string | undefined): Row {
-  const fields = fieldsOf(context, type);
-  const kindType = fields.find(({ name }) => name === 'kind')?.type;
-  const kind = kindType?.isStringLiteralType() ? kindType.value : '';
-  const comment = commentOf(kind);
-  if (!comment) throw new Error(`the event ${kind} in ${folder} needs a doc comment`);
-  const others = fields
-    .filter(({ name }) => name !== 'kind')
-    .map((field) => `\`${field.name}\` (${typeText(context, field.type)})${field.comment && `: ${field.comment}`}`);
-  return [`\`${kind}\``, cellText(comment), others.join('<br>')];
+function kindOf(context: Context, event: Type): string {
+  const type = fieldsOf(context, event).find(({ name }) => name === 'kind')?.type;
+  return type?.isStringLiteralType() ? type.value : '';
 }
 
-/** Lists fields. The row of a nested object names its fields without a comment, and the others follow in their own rows. */
-function fieldRows(context: Context, fields: readonly Field[], prefix: string): Row[] {
-  return fields.flatMap(({ name, type, comment }) => {
+/** An event's line names the fields that need no new description, and the others follow in their own lines. */
+function eventLines(context: Context, type: Type, comment: string | undefined): string[] {
+  const kind = kindOf(context, type);
+  if (!comment) throw new Error(`the event ${kind} in ${folder} needs a doc comment`);
+  const groups = new Map<string, string[]>();
+  const own: string[] = [];
+  for (const field of fieldsOf(context, type).filter(({ name }) => name !== 'kind')) {
+    const earlier = context.described.get(keyOf(field));
+    const text = earlier ? `as in \`${earlier}\`` : typeText(context, field.type);
+    if (earlier || !field.comment) groups.set(text, [...(groups.get(text) ?? []), `\`${field.name}\``]);
+    else own.push(`  ${fieldLine(context, field, { text, parent: kind })}`);
+  }
+  const named = Array.from(groups, ([text, names]) => `${names.join(', ')} (${text})`).join('; ');
+  return [`- **\`${kind}\`**: ${oneLine(comment)}${named && ` Has ${named}.`}`, ...own];
+}
+
+const keyOf = ({ name, comment }: Field): string => `${name} ${comment}`;
+
+function fieldLine(context: Context, field: Field, { text, parent }: { text: string; parent: string }): string {
+  if (field.comment && parent && !context.described.has(keyOf(field))) context.described.set(keyOf(field), parent);
+  const type = field.comment && text === 'number' ? '' : ` (${text})`;
+  return `- \`${field.name}\`${type}${field.comment && `: ${field.comment}`}`;
+}
+
+/** Lists the fields of `parent`. The line of a nested object names its fields without a comment, and the others follow. */
+function fieldLines(context: Context, fields: readonly Field[], parent: string): string[] {
+  return fields.flatMap((field) => {
+    const { name, type } = field;
     const { object, suffix } = nestedObject(context, type);
-    const title = `\`${prefix}${name}\``;
-    if (!object || !needsRows(context, object)) return [[title, typeText(context, type), comment]];
-    const inner = `${prefix}${name.replace(/\?$/, '')}${suffix}`;
+    if (!object || !needsLines(context, object))
+      return [fieldLine(context, field, { text: typeText(context, type), parent })];
+    const inner = `${parent && `${parent}.`}${name.replace(/\?$/, '')}${suffix}`;
     const all = fieldsOf(context, object);
-    const own = all.filter((one) => one.comment !== '' || needsRows(context, nestedObject(context, one.type).object));
+    const own = all.filter((one) => one.comment !== '' || needsLines(context, nestedObject(context, one.type).object));
     const names = [...all.filter((one) => !own.includes(one)).map((one) => one.name), '…'].join(', ');
     const isNullable = variantsOf(type).some(({ flags }) => flags & TypeFlags.Null);
     const text = `${suffix && 'list of '}\`{${names}}\`${isNullable ? ' or null' : ''}`;
     context.listed.set(object.id, inner);
-    return [[title, text, comment], ...fieldRows(context, own, `${inner}.`)];
+    return [fieldLine(context, field, { text, parent }), ...fieldLines(context, own, inner).map((line) => `  ${line}`)];
   });
 }
 
-function needsRows(context: Context, type: Type | undefined): boolean {
+function needsLines(context: Context, type: Type | undefined): boolean {
   if (!type || context.listed.has(type.id)) return false;
   return fieldsOf(context, type).some(({ comment }) => comment !== '');
 }
@@ -125,7 +145,7 @@ function fieldsOf({ checker }: Context, type: Type): Field[] {
   return checker.getPropertiesOfType(type).map((symbol) => ({
     name: `${symbol.name}${symbol.flags & SymbolFlags.Optional ? '?' : ''}`,
     type: checker.getTypeOfSymbol(symbol) ?? checker.getUnknownType(),
-    comment: cellText(symbol.getDocumentationComment(checker)),
+    comment: oneLine(symbol.getDocumentationComment(checker)),
   }));
 }
 
@@ -158,6 +178,6 @@ function variantText(context: Context, type: Type): string {
   return `\`{${[...names, ...(index ? ['…'] : [])].join(', ')}}\``;
 }
 
-function cellText(comment: string): string {
-  return comment.replace(/\s+/g, ' ').trim().replaceAll('|', '\\|');
+function oneLine(comment: string): string {
+  return comment.replace(/\s+/g, ' ').trim();
 }

@@ -3,16 +3,16 @@ import { test } from 'node:test';
 import { sweepFields } from './sweep-fields.ts';
 
 test('the sweep file reference describes each field, and shows defaults and required fields', () => {
-  const rows = sweepFields();
+  const items = sweepFields();
   assert.deepEqual(
-    rows.filter(([, preset]) => preset !== '').map((row) => row.slice(0, 2)),
+    items.flatMap((item) => /(?<=^- )`\w+` \(.*?\)/.exec(item)?.[0] ?? []),
     [
-      ['`job`', '**required**'],
-      ['`parameters`', '**required**'],
-      ['`failuresMax`', '`3`'],
-      ['`seed`', '`1`'],
-      ['`suspend`', '`false`'],
+      '`job` (**required**)',
+      '`parameters` (**required**)',
+      '`failuresMax` (default `3`)',
+      '`seed` (default `1`)',
+      '`suspend` (default `false`)',
     ],
   );
-  for (const [name, , meaning = ''] of rows) assert.match(meaning, /\w.*\.$/, name);
+  for (const item of items) assert.match(item, /: \w.*\.\n$/);
 });
