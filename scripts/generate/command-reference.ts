@@ -2,43 +2,56 @@
 
 import { allCommands } from '@thaw/cli/program/all-commands.ts';
 import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
-import type { Command, Option } from 'commander';
+import { taskNames } from '@thaw/common/task-names.ts';
+import type { Command } from 'commander';
 
 const intro = `<!-- Generated from cli/commands by \`npm run generate\`. Do not edit. -->
 
 # Command reference
 
 \`thaw --help\` lists the commands, and every command accepts \`--help\`. Arguments in angle brackets are required, and those
-in square brackets are optional. Options that several commands accept are under [Shared options](#shared-options).
+in square brackets are optional. An argument or option that is only named has its description under [Shared options](#shared-options),
+or at the top of its section.
 `;
 
 /** An option is described once if this many commands have it with the same text. */
-const sharedCommandsMin = 3;
+const sharedCommandsMin = 2;
+/** An argument or option with another meaning elsewhere is described once for this many commands of a section. */
+const sectionCommandsMin = 3;
 
 export function commandReference(): string {
   const program = allCommands(capturedWorld({ cwd: '/', cacheDirectory: '/' }));
   const all = leavesOf(program).flatMap((command) => optionsOf(command));
-  const shared = sharedOptions(all);
+  const shared = sharedLines(all, sharedCommandsMin);
   const top = visibleCommands(program);
   const sections = [...new Set(top.map((command) => command.helpGroup()))].map((group) => {
     const commands = top.filter((command) => command.helpGroup() === group).flatMap(leavesOf);
-    return `## ${group.replace(/:$/, '')}\n\n${commands.map((command) => commandText(command, shared)).join('')}`;
+    const others = commands.flatMap((command) => [...argumentsOf(command), ...optionsOf(command)]);
+    const common = sharedLines(
+      others.filter(({ line }) => !shared.has(line)),
+      sectionCommandsMin,
+    );
+    const lead = common.size > 0 ? `In this section:\n\n${listOf(common)}\nCommands:\n\n` : '';
+    const texts = commands.map((command) => commandText(command, new Set([...shared, ...common])));
+    return `## ${group.replace(/:$/, '')}\n\n${lead}${texts.join('')}`;
   });
-  const sharedList = [...shared].map((line) => `- ${line}\n`).join('');
-  return [intro, ...sections, `## Shared options\n\n${sharedList}`].join('\n');
+  return [intro, ...sections, `## Shared options\n\n${listOf(shared)}`].join('\n');
 }
 
+const listOf = (lines: Iterable<string>): string => Array.from(lines, (line) => `- ${line}\n`).join('');
+
 interface Described {
-  readonly option: Option;
+  /** The argument's name, or the option's long flag. */
+  readonly name: string;
   readonly line: string;
 }
 
-/** Returns the lines of the shared options. Only a flag's most common meaning is shared, so the list is unambiguous. */
-function sharedOptions(all: readonly Described[]): Set<string> {
+/** Returns the lines that occur often enough. Only a name's most common meaning is shared, so the list is unambiguous. */
+function sharedLines(all: readonly Described[], commandsMin: number): Set<string> {
   const count = ({ line }: Described): number => all.filter((other) => other.line === line).length;
-  const common = all.filter((one) => count(one) >= sharedCommandsMin).sort((a, b) => count(a) - count(b));
-  const byFlag = new Map(common.map(({ option, line }) => [option.long ?? option.flags, line]));
-  return new Set([...byFlag.keys()].sort().flatMap((flag) => byFlag.get(flag) ?? []));
+  const common = all.filter((one) => count(one) >= commandsMin).sort((a, b) => count(a) - count(b));
+  const byName = new Map(common.map(({ name, line }) => [name, line]));
+  return new Set([...byName.keys()].sort().flatMap((name) => byName.get(name) ?? []));
 }
 
 function visibleCommands(command: Command): Command[] {
@@ -60,25 +73,35 @@ function optionsOf(command: Command): Described[] {
   return help
     .visibleOptions(command)
     .filter(({ long }) => long !== '--help')
-    .map((option) => ({ option, line: `\`${option.flags}\`: ${prose(help.optionDescription(option))}` }));
+    .map((option) => ({
+      name: option.long ?? option.flags,
+      line: `\`${option.flags}\`: ${prose(help.optionDescription(option))}`,
+    }));
+}
+
+function argumentsOf(command: Command): Described[] {
+  return command.registeredArguments.flatMap((argument) => {
+    const text = command.createHelp().argumentDescription(argument);
+    return text === '' ? [] : [{ name: argument.name(), line: `\`${argument.name()}\`: ${prose(text)}` }];
+  });
 }
 
 function commandText(command: Command, shared: ReadonlySet<string>): string {
-  const help = command.createHelp();
-  const usage = help.commandUsage(command).replace(/ \[(options|command)\]/g, '');
+  const usage = command
+    .createHelp()
+    .commandUsage(command)
+    .replace(/ \[(options|command)\]/g, '');
   const options = optionsOf(command);
-  const flags = options.filter(({ line }) => shared.has(line)).map(({ option }) => `\`${option.long}\``);
-  const described = command.registeredArguments.flatMap((argument) => {
-    const text = help.argumentDescription(argument);
-    return text === '' ? [] : [`\`${argument.name()}\`: ${prose(text)}`];
-  });
-  const own = options.map(({ line }) => line).filter((line) => !shared.has(line));
-  const suffix = flags.length > 0 ? ` Shared options: ${flags.join(', ')}.` : '';
-  const items = [...described, ...own].map((line) => `  - ${line}\n`);
+  const flags = options.filter(({ line }) => shared.has(line)).map(({ name }) => `\`${name}\``);
+  const own = [...argumentsOf(command), ...options].filter(({ line }) => !shared.has(line));
+  const suffix = flags.length > 0 ? ` Accepts ${flags.join(', ')}.` : '';
+  const items = own.map(({ line }) => `  - ${line}\n`);
   return `- **\`${usage}\`**: ${prose(command.description())}.${suffix}\n${items.join('')}`;
 }
 
-/** Escapes the characters that Markdown would interpret. */
+const allTasks = `choices: ${taskNames.map((name) => `"${name}"`).join(', ')}`;
+
+/** Escapes the characters that Markdown would interpret, and links to the list of tasks instead of repeating it. */
 function prose(text: string): string {
-  return text.replace(/[<*]/g, '\\$&');
+  return text.replace(/[<*]/g, '\\$&').replace(allTasks, '[a `task`](job-file.md#spec)');
 }

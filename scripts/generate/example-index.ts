@@ -1,9 +1,8 @@
-// Generates the table of docs/examples.md from the header comments and the job files in examples/.
+// Generates the list of docs/examples.md from the header comments and the job files in examples/.
 
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { parse } from 'yaml';
-import { tableOf } from './markdown-table.ts';
 
 export async function exampleIndex(root: string): Promise<string> {
   const folder = path.join(root, 'examples');
@@ -11,11 +10,12 @@ export async function exampleIndex(root: string): Promise<string> {
   const rows = await Promise.all(
     names.map(async (name) => {
       const text = await readFile(path.join(folder, name), 'utf8');
-      return [`\`${taskOf(name, text)}\``, `[${name}](../examples/${name})`, summaryOf(name, text)] as const;
+      return { task: taskOf(name, text), line: `  - [${name}](../examples/${name}): ${summaryOf(name, text)}\n` };
     }),
   );
-  rows.sort(([a], [b]) => a.localeCompare(b, 'en'));
-  return tableOf(['task', 'file', 'description'], rows);
+  const linesOf = (wanted: string) => rows.flatMap(({ task, line }) => (task === wanted ? [line] : [])).join('');
+  const tasks = [...new Set(rows.map(({ task }) => task))].sort();
+  return tasks.map((task) => `- \`${task}\`\n${linesOf(task)}`).join('');
 }
 
 /** The task is at the top of a short job file, in `spec` of a long one, and deeper in a sweep. */

@@ -51,6 +51,22 @@ const smallest = {
   query_pre_attn_scalar: 8,
 };
 
+/** Tasks that many models support together. The table names the group instead. */
+const taskGroups: Readonly<Record<string, readonly TaskName[]>> = {
+  'image tasks': [
+    'imageClassification',
+    'imageTagging',
+    'regression',
+    'semanticSegmentation',
+    'objectDetection',
+    'instanceSegmentation',
+    'keypointDetection',
+  ],
+  'video tasks': ['videoClassification', 'videoTagging', 'actionDetection'],
+};
+
+const codeList = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
+
 /** Returns the table. Models from the same library with the same capabilities share a row. */
 export function modelTable(): string {
   const rows = new Map<string, string[]>();
@@ -65,14 +81,19 @@ export function modelTable(): string {
   }
   rows.set('transformers | `objectDetection` | `safetensors`, `onnx`, `savedModel`', [linked('DETR', 'detr')]);
   const header = ['models', 'source', 'supported `task` values', 'export formats'];
-  return tableOf(header, [...rows].map(([about, names]) => [names.join(', '), about])); // biome-ignore format: one line
+  const table = tableOf(header, [...rows].map(([about, names]) => [names.join(', '), about])); // biome-ignore format: one line
+  const legend = Object.entries(taskGroups).map(([name, tasks]) => `The *${name}* are ${codeList(tasks)}.`);
+  return `${legend.join(' ')}\n\n${table}`;
 }
 
 /** `other`: the other library's format, which is omitted because it covers only some models of a row. */
 function capabilitiesOf(graph: Graph, config: object | undefined, other: Format): string {
   const tasks = taskNames.filter((task) => supportsTask(graph, task));
   const formats = formatsOf(graph, tasks[0] as TaskName, config).filter((format) => format !== other);
-  return [tasks, formats].map((all) => all.map((one) => `\`${one}\``).join(', ')).join(' | ');
+  const groups = Object.entries(taskGroups).filter(([, members]) => members.every((task) => tasks.includes(task)));
+  const others = tasks.filter((task) => !groups.some(([, members]) => members.includes(task)));
+  const names = [...groups.map(([name]) => name), codeList(others)].filter((text) => text !== '');
+  return `${names.join(', ')} | ${codeList(formats)}`;
 }
 
 function partsOf({ layers }: Graph): string {
