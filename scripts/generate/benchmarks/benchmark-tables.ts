@@ -17,15 +17,14 @@ import type { CopyAccuracyResult } from '../../../bench/video/copy-accuracy.ts';
 import type { HeadSearchResult } from '../../../bench/video/head-search.ts';
 import type { TinyCopiesResult } from '../../../bench/video/tiny-copies.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
-import { rowsByGroup, twoDecimals } from './cells.ts';
-import { compiledHostsTable } from './compiled-hosts-table.ts';
+import { found, rowsByGroup, twoDecimals } from './cells.ts';
 import { largeVideoTable, videoPlanTable } from './large-video-table.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
 import { monitoringTable } from './monitoring-table.ts';
 import { parity } from './parity-table.ts';
 import { loraRecipeTable, qualityTable, unfreezingTable, videoLoraTable } from './quality-tables.ts';
 import { rooflineTable } from './roofline-table.ts';
-import { sourcesText, storedResults, versionsOf } from './stored-results.ts';
+import { sourcesText, storedResults } from './stored-results.ts';
 import { type Summary, summaries } from './summary-tables.ts';
 
 function each<Result>(header: readonly string[], row: (result: Result) => Row) {
@@ -35,6 +34,23 @@ function each<Result>(header: readonly string[], row: (result: Result) => Row) {
 function linkCase({ hosts, trainersPerHost, topology }: LinkResult): string {
   if (topology === 'broker') return `${hosts}, through the job's broker`;
   return trainersPerHost > 1 ? `${hosts}, with ${trainersPerHost} trainers each` : `${hosts}`;
+}
+
+const inferenceCommands = ['predict', 'embed', 'serve'];
+
+/** Each cell has the ratios for the first video and for each further one, followed by Thaw's time for a further one. */
+function videoInferenceTable(results: readonly VideoInferenceResult[]): string {
+  const cell = ({ videos, thaw, peer }: VideoInferenceResult): string => {
+    const further = ({ one, all }: typeof thaw): number => (all - one) / (videos - 1);
+    const ratios = [thaw.one / peer.one, further(thaw) / further(peer)].map(twoDecimals);
+    return `${ratios.join(', ')} (${further(thaw).toFixed(1)} s)`;
+  };
+  const rows = rowsByGroup(
+    results,
+    ({ model, video }) => `${model}, ${video} videos`,
+    (name, all) => [name, ...inferenceCommands.map((wanted) => cell(found(all, ({ command }) => command === wanted)))],
+  );
+  return tableOf(['case', ...inferenceCommands.map((command) => `\`${command}\``)], rows);
 }
 
 /** The tables that show one result file, by its name. */
@@ -147,24 +163,7 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
   ),
   monitoring: monitoringTable,
   'multi-gpu': multiGpuTable,
-  'compiled-hosts': compiledHostsTable,
-  'video-inference': each<VideoInferenceResult>(
-    ['model', 'videos', 'command', 'one video', 'ratio', 'all videos', 'ratio', 'each further video', 'ratio'],
-    ({ model, video, command, videos, thaw, peer }) => {
-      const compared = (seconds: (times: typeof thaw) => number, decimals: number): string[] => [
-        `${seconds(thaw).toFixed(decimals)} / ${seconds(peer).toFixed(decimals)} s`,
-        (seconds(thaw) / seconds(peer)).toFixed(2),
-      ];
-      return [
-        model,
-        `${videos} ${video}`,
-        `\`${command}\``,
-        ...compared(({ one }) => one, 1),
-        ...compared(({ all }) => all, 1),
-        ...compared(({ one, all }) => (all - one) / (videos - 1), 2),
-      ];
-    },
-  ),
+  'video-inference': videoInferenceTable,
   'local-steps': localStepsTable,
   published: (results: readonly PublishedResult[]) =>
     tableOf(
@@ -179,14 +178,14 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
     ),
   'allreduce-links': (results: readonly LinkResult[]) =>
     tableOf(
-      ['hosts', 'Gloo', 'Thaw', 'ratio', 'ratio with `int16`', 'bytes on the busiest link, relative to a ring'],
+      ['hosts', 'Thaw', 'ratio to Gloo', 'with `int16`', 'bytes on the busiest link, relative to a ring'],
       rowsByGroup(results, linkCase, (name, all) => {
         const [plain, short] = [32, 16].map((wanted) => all.find(({ bits }) => bits === wanted));
         const gloo = plain?.glooSeconds ?? Number.NaN;
         const ratio = (one?: LinkResult) => (one ? twoDecimals(one.seconds / gloo) : '');
         return [
           name,
-          `${twoDecimals(gloo)} s`,
+
           `${twoDecimals(plain?.seconds ?? Number.NaN)} s`,
           ratio(plain),
           ratio(short),
@@ -212,14 +211,6 @@ async function summaryText(root: string, { header, parts }: Summary): Promise<st
   const read = await Promise.all(
     Object.entries(parts).map(async ([name, rows]) => ({ rows, file: await storedResults(root, name) })),
   );
-  const all = read.flatMap(({ rows, file: { benchmark, results } }) =>
-    [...new Set(results.map((result) => versionsOf(result)))].flatMap((version) =>
-      rows(results.filter((result) => versionsOf(result) === version)).map((row) => [
-        ...row,
-        `\`${benchmark}\``,
-        version,
-      ]),
-    ),
-  );
-  return `${tableOf([...header, 'benchmark', 'version'], all)}\n${sourcesText(read.map(({ file }) => file))}`;
+  const all = read.flatMap(({ rows, file }) => rows(file.results));
+  return `${tableOf(header, all)}\n${sourcesText(read.map(({ file }) => file))}`;
 }

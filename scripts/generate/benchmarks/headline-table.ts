@@ -1,4 +1,4 @@
-// The README's answers to a newcomer's questions: what unfreezing gains, and what the large video job costs.
+// The README's answers to a newcomer's questions: what unfreezing gains, what the large video job costs, and what has run.
 
 import { meanOf, percentage } from '../../../bench/harness/statistics.ts';
 import type { VideoPlanResult } from '../../../bench/large-video/video-plan.ts';
@@ -11,7 +11,7 @@ export async function headlineTable(root: string): Promise<string> {
   const read = async (name: string) => (await storedResults(root, name)).results;
   return tableOf(
     ['Question', 'Answer'],
-    [gainRow(await read('quality')), ...costRows(await read('video-plan')), untestedRow],
+    [gainRow(await read('quality')), ...costRows(await read('video-plan')), largestRunRow, gpuRow],
   );
 }
 
@@ -40,7 +40,12 @@ function costRows(plans: readonly VideoPlanResult[]): Row[] {
   ];
 }
 
-const untestedRow: Row = [
-  'What has never been run?',
-  '**No job has run on several GPUs.** Only [small jobs](docs/gpu.md#what-is-tested) have run on one H200. The [run on 250,000 videos](docs/benchmarks.md#main-job-at-full-size) had CPUs and a small model.',
+const largestRunRow: Row = [
+  'What was the largest real run?',
+  'Training on [250,000 generated videos](docs/benchmarks.md#main-job-at-full-size), on two CPU cores, with V-JEPA 2 cut to one block at 32 pixels. It took 2.7 h.',
+];
+
+const gpuRow: Row = [
+  'What has run on GPUs?',
+  'Only [small jobs](docs/gpu.md#what-is-tested), on one H200. **No job has run on several GPUs.**',
 ];

@@ -38,7 +38,7 @@ export const parity: Summary = {
     ],
     products: (results: readonly ProductsResult[]) =>
       results.map(({ network, frozen, gradients }) => [
-        `${network} with \`matmulPrecision: bfloat16\`: error of features / gradients`,
+        `${network} in bfloat16: error of features / gradients`,
         `${frozen.distance.toPrecision(2)} / ${gradients.distance.toPrecision(2)}, ` +
           `in ${twoDecimals(frozen.ratio)} / ${twoDecimals(gradients.ratio)} of the time`,
       ]),

@@ -15,7 +15,6 @@ import { type QualityResult, videoBackbones } from '../../../bench/quality/quali
 import type { UnfreezingResult } from '../../../bench/quality/unfreezing.ts';
 import { type VideoLoraResult, videoLoraCases } from '../../../bench/quality/video-lora.ts';
 import { tableOf } from '../markdown-table.ts';
-import { versionsOf } from './stored-results.ts';
 
 /** The mean of a metric over the seeds, in percent. */
 function scoreText(result: QualityResult | undefined, metric = 'accuracy'): string {
@@ -35,12 +34,9 @@ export function qualityTable(results: readonly QualityResult[]): string {
         String(thaw?.runs.length ?? 0),
         scoreText(recipe, metrics[0]),
         thaw ? `${thaw.cpuSeconds} s` : '–',
-        // A classification recipe's time covers only its feature extraction.
-        recipe?.cpuSeconds === undefined || recipe.model ? '–' : `${recipe.cpuSeconds} s`,
-        versionsOf(thaw),
       ];
     });
-  return `${tableOf(['dataset', 'Thaw', 'seeds', 'recipe', 'CPU time', 'recipe CPU time', 'version'], rows)}\n${videoTable(results)}\n${newDomainTable(results)}`;
+  return `${tableOf(['dataset', 'Thaw', 'seeds', 'recipe', 'CPU time'], rows)}\n${videoTable(results)}\n${newDomainTable(results)}`;
 }
 
 function videoTable(results: readonly QualityResult[]): string {
@@ -57,11 +53,10 @@ function videoTable(results: readonly QualityResult[]): string {
         videoBackbones[thaw?.model ?? '']?.title ?? '–',
         ...found.map((result) => scoreText(result)),
         thaw ? `${thaw.cpuSeconds} s` : '–',
-        versionsOf(thaw),
       ];
     });
-  const probes = backbones.map(([, { title }]) => `${title} in PyTorch`);
-  return tableOf(['video dataset', 'chosen backbone', 'Thaw', ...probes, 'CPU time', 'version'], rows);
+  const probes = backbones.map(([, { title }]) => title);
+  return tableOf(['video dataset', 'chosen backbone', 'Thaw', ...probes, 'CPU time'], rows);
 }
 
 function newDomainTable(results: readonly QualityResult[]): string {
@@ -71,10 +66,9 @@ function newDomainTable(results: readonly QualityResult[]): string {
     return [
       `[${title}](https://github.com/${repository})${isHeldOut ? ', held out' : ''}`,
       ...measured.map(([method]) => scoreText(resultOf(method))),
-      versionsOf(resultOf('thaw'), resultOf('head')),
     ];
   });
-  return tableOf(['lip reading', ...measured.map(([, { title }]) => title), 'version'], rows);
+  return tableOf(['lip reading', ...measured.map(([, { title }]) => title)], rows);
 }
 
 const unfreezingMethods = {

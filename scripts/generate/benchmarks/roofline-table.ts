@@ -1,24 +1,19 @@
 // Formats the benchmark of the compiled step.
 
-import { compileModeNames } from '@thaw/job/compilation.ts';
 import type { RooflineResult } from '../../../bench/compile/roofline.ts';
 import { tableOf } from '../markdown-table.ts';
-import { grouped, percent } from './cells.ts';
+import { percent } from './cells.ts';
 
 export function rooflineTable(results: readonly RooflineResult[]): string {
   const sorted = results.toSorted(
     (a, b) => a.model.localeCompare(b.model) || b.step.milliseconds - a.step.milliseconds,
   );
-  const rows = sorted.map(({ model, method, frozen, step, mfu }) => [
-    model,
-    method === 'torch' ? 'eager PyTorch' : compileModeNames[method],
-    step.milliseconds.toPrecision(3),
-    percent(mfu),
-    grouped(step.kernels),
-    frozen.milliseconds.toPrecision(3),
+  const methodOf = ({ method }: RooflineResult) => (method === 'torch' ? 'eager PyTorch' : `\`${method}\``);
+  const rows = sorted.map((one, index) => [
+    one.model === sorted[index - 1]?.model ? '' : one.model,
+    methodOf(one),
+    `${one.step.milliseconds.toPrecision(3)} (${percent(one.mfu)})`,
+    one.frozen.milliseconds.toPrecision(3),
   ]);
-  return tableOf(
-    ['model', 'method', 'step, ms per sample', 'MFU', 'kernels per step', 'frozen pass, ms per sample'],
-    rows,
-  );
+  return tableOf(['model', 'mode', 'step, ms per sample (MFU)', 'frozen pass'], rows);
 }

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { repositoryRoot } from '../../../packages/setup/locations.mjs';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { storedResults, versionsOf } from './stored-results.ts';
+import { sourcesText, storedResults } from './stored-results.ts';
 
 test('a missing or empty result file is an error that names it', async (context) => {
   const root = await temporaryFolder(context);
@@ -21,7 +21,9 @@ test('every committed result file has results', async () => {
     await assert.doesNotReject(storedResults(repositoryRoot, path.basename(name, '.json')));
 });
 
-test('a figure from several results names each of their versions once', () => {
-  const [older, newer] = [{ version: '0.4.0' }, { version: '0.5.0' }];
-  assert.equal(versionsOf(newer, older, undefined, newer, {}), '0.4.0, 0.5.0, ≤ 0.3.0');
+test('the source of a table names its command and every machine that has measured a row', () => {
+  const machine = { cpu: 'AMD EPYC Processor', cores: 2, node: 'v22' };
+  const results = [{}, { measuredOn: { ...machine, cpu: 'Intel(R) Xeon(R)', cores: 1 } }];
+  const text = sourcesText([{ benchmark: 'speed', machine, options: { passes: 2 }, results }]);
+  assert.equal(text, '`npm run bench -- speed --passes 2` on 1 or 2 cores (AMD EPYC or Intel Xeon)\n');
 });

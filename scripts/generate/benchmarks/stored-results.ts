@@ -7,7 +7,7 @@ import { plural } from '@thaw/common/text/number-text.ts';
 import type { ResultFile } from '../../../bench/harness/result-file.ts';
 import { rowsByGroup } from './cells.ts';
 
-/** Returns the file with a version in each result. Throws if it is missing or has no results. */
+/** Throws if the file is missing or has no results. */
 export async function storedResults<Result extends object = never>(
   root: string,
   name: string,
@@ -16,30 +16,23 @@ export async function storedResults<Result extends object = never>(
   const text = existsSync(location) ? (await readFile(location, 'utf8')).trim() : '';
   const file: ResultFile<Result> | undefined = text ? JSON.parse(text) : undefined;
   if (!file?.results?.length) throw new Error(`${location}: found no results; run its benchmark (bench/README.md)`);
-  return { ...file, results: file.results.map((result) => ({ ...result, version: result.version ?? file.version })) };
+  return file;
 }
 
-/** Lists the versions of Thaw that measured stored results. The earliest results record none. */
-export function versionsOf(...results: readonly (object | undefined)[]): string {
-  const versions = results
-    .filter((result) => result !== undefined)
-    .map((result) => ('version' in result && result.version) || '≤ 0.3.0');
-  return [...new Set(versions)].sort().join(', ');
-}
-
-/** The commands that reproduce the files, grouped by version and machine. */
+/** The commands that reproduce the files, grouped by machine. */
 export function sourcesText(files: readonly ResultFile[]): string {
   const command = ({ benchmark, options }: ResultFile): string =>
     `\`${['npm run bench --', benchmark, ...Object.entries(options).map(optionText)].join(' ')}\``;
-  const origins = rowsByGroup(files, originText, (origin, all) => [...all.map(command), origin]);
-  return `${origins.map((words) => words.join(', ')).join('; ')}\n`;
+  const origins = rowsByGroup(files, originText, (origin, all) => [all.map(command).join(', '), origin]);
+  return `${origins.map((words) => words.join(' on ')).join('; ')}\n`;
 }
 
 function originText({ machine, results }: ResultFile): string {
-  const machines = results
-    .map((result) => result.measuredOn ?? machine)
-    .map(({ cores, cpu }) => `${plural(cores, 'core')} (${cpu.replace(/\(R\)| Processor/g, '')})`);
-  return `Thaw ${versionsOf(...results)} on ${[...new Set(machines)].join(' and ')}`;
+  const machines = results.map((result) => result.measuredOn ?? machine);
+  const counts = [...new Set(machines.map(({ cores }) => cores))].sort((a, b) => a - b);
+  const cpus = new Set(machines.map(({ cpu }) => cpu.replace(/\(R\)| Processor| @.*/g, '')));
+  const cores = [...counts.slice(0, -1), plural(Math.max(...counts), 'core')].join(' or ');
+  return `${cores} (${[...cpus].sort().join(' or ')})`;
 }
 
 function optionText([name, value]: [string, unknown]): string {

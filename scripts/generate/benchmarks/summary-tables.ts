@@ -3,7 +3,6 @@
 import { sumOf } from '@thaw/common/data/sum.ts';
 import type { AllreduceResult } from '../../../bench/allreduce/allreduce.ts';
 import type { CpuResult } from '../../../bench/allreduce/allreduce-cpu.ts';
-import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { MemoryResult } from '../../../bench/chat/memory.ts';
 import type { SftResult } from '../../../bench/chat/sft.ts';
 import type { ControlPlaneResult } from '../../../bench/coordination/control-plane.ts';
@@ -23,7 +22,7 @@ import type { AccuracyResult } from '../../../bench/text/text-accuracy.ts';
 import type { ActionResult } from '../../../bench/video/action-detection.ts';
 import type { DecodingResult } from '../../../bench/video/decoding.ts';
 import type { Row } from '../markdown-table.ts';
-import { caseName, found, gigabytes, grouped, percent, seconds, twoDecimals } from './cells.ts';
+import { caseName, found, gigabytes, grouped, percent, rowsByGroup, seconds, twoDecimals } from './cells.ts';
 
 export interface Summary {
   readonly header: readonly string[];
@@ -43,7 +42,7 @@ const accuracy: Summary = {
   parts: {
     'text-accuracy': (results: readonly AccuracyResult[]) =>
       results.map(({ title, samples, thaw, transformers }) => [
-        `${title}, ${grouped(samples)} labeled samples`,
+        `${title}, ${grouped(samples)} samples`,
         percentage(meanOf(thaw)),
         `${percentage(meanOf(transformers))} (transformers)`,
       ]),
@@ -52,14 +51,11 @@ const accuracy: Summary = {
       return [['Chat (test loss, lower is better), SmolLM2', thaw.toFixed(3), `${trl.toFixed(3)} (TRL)`]];
     },
     rcnn: (results: readonly RcnnResult[]) =>
-      results.flatMap(({ example, cpuSeconds, scores }) => {
-        const of = (start: string) => Object.entries(scores).filter(([method]) => method.startsWith(start));
-        const [, thaw] = found(of('Thaw'), () => true);
-        return of('torchvision').map(([method, { map }]) => [
-          `\`examples/${example}.yaml\` (mAP) after ${seconds(cpuSeconds)}, and the baseline ${/after \d+ s/.exec(method)}`,
-          percentage(thaw.map),
-          `${percentage(map)} (torchvision)`,
-        ]);
+      results.map(({ example, scores }) => {
+        const of = (start: string) =>
+          Object.entries(scores).flatMap(([method, { map }]) => (method.startsWith(start) ? [percentage(map)] : []));
+        const baseline = `${of('torchvision').join(' and ')} (torchvision)`;
+        return [`\`examples/${example}.yaml\` (mAP)`, found(of('Thaw'), () => true), baseline];
       }),
     'action-detection': (results: readonly ActionResult[]) => {
       const map = (start: string) =>
@@ -72,7 +68,7 @@ const accuracy: Summary = {
 const timed = (title: string, thaw: number, baseline: number, name: string): Row => [
   title,
   seconds(thaw),
-  `${seconds(baseline)} (${name})`,
+  name,
   twoDecimals(thaw / baseline),
 ];
 
@@ -88,22 +84,28 @@ const speed: Summary = {
     ],
     'frozen-pass': (results: readonly FrozenPassResult[]) =>
       results.map(({ title, texts, meanTokens, thawSeconds, peerSeconds }) => {
-        const size = `${grouped(texts)} texts of ${grouped(meanTokens)} tokens on average`;
+        const size = `${grouped(texts)} texts of ${grouped(meanTokens)} tokens`;
         return timed(`MiniLM features of ${title}, ${size}`, thawSeconds, peerSeconds, 'transformers');
       }),
     decoding: (results: readonly DecodingResult[]) =>
-      results.map(({ video, sampling, side, clipsPerSecond: { Thaw, PyAV, torchcodec } }) => {
+      results.map(({ video, side, clipsPerSecond: { Thaw, PyAV, torchcodec } }) => {
         const [name, peer] = PyAV.median > torchcodec.median ? ['PyAV', PyAV] : ['torchcodec', torchcodec];
-        const title = `Decoding ${sampling} at ${side} px, 10 s of ${video}`;
+        const title = `Decoding ${video.replace(' x ', 'x')} to ${side} px`;
         return timed(title, 1 / Thaw.median, 1 / peer.median, name);
       }),
     search: (results: readonly CommandResult[]) => {
       const time = (start: string) => found(results, ({ command }) => command.startsWith(start)).cpuSeconds;
       return ['npy', 'parquet'].map((format) => {
-        const title = `\`thaw nearest\` in 100,000 embeddings of dimension 384, \`.${format}\``;
-        return timed(title, time(`thaw nearest drawn.${format} row-`), time('numpy'), 'NumPy, `.npy`');
+        const title = `\`thaw nearest\` in a \`.${format}\` file`;
+        return timed(title, time(`thaw nearest drawn.${format} row-`), time('numpy'), 'NumPy');
       });
     },
+  },
+};
+
+const engines: Summary = {
+  header: speed.header,
+  parts: {
     engines: (results: readonly EngineResult[]) =>
       results.map(({ work, milliseconds: { wasm, tensorflow } }) =>
         timed(`\`wasm\` engine, ${caseName(work)}`, wasm.median / 1000, tensorflow.median / 1000, '`tensorflow`'),
@@ -118,24 +120,16 @@ const allreduce: Summary = {
   parts: {
     'allreduce-cpu': (results: readonly CpuResult[]) =>
       results.map(({ hosts, isSecured, thaw: { trainer, server }, ratio }) => [
-        `CPU time per GB on ${hosts} hosts, ${isSecured ? 'with' : 'without'} TLS`,
+        `CPU time per GB, ${hosts} hosts ${isSecured ? 'with' : 'without'} TLS`,
         `${twoDecimals(trainer + server)} s`,
         `${twoDecimals((trainer + server) / ratio)} s (floor)`,
       ]),
-    'allreduce-topologies': (results: readonly LinkResult[]) => {
-      const cost = (wanted: string) =>
-        `${found(results, ({ hosts, topology }) => hosts === 4 && topology === wanted).cpuSecondsPerGigabyte.toFixed(1)} s`;
-      return ['broker', 'cluster'].map((other) => [
-        'CPU time per trainer and GB of gradient in the mesh of 4 hosts',
-        cost('mesh'),
-        `${cost(other)} (${other})`,
-      ]);
-    },
+
     allreduce: (results: readonly AllreduceResult[]) =>
       Object.entries(transports).map(([wanted, name]) => {
         const own = results.filter(({ way }) => way === wanted);
         return [
-          `Relative throughput on one machine through ${name}`,
+          `One machine's throughput through ${name}`,
           twoDecimals(spreadOf(own.map(({ ratioToGloo }) => ratioToGloo)).median),
           '1 (Gloo)',
         ];
@@ -143,14 +137,14 @@ const allreduce: Summary = {
   },
 };
 
-const scale: Summary = {
+const recovery: Summary = {
   header: ['measurement', 'Thaw', 'baseline'],
   parts: {
     switch: (results: readonly SwitchResult[]) =>
       results
         .filter(({ stateMegabytes }) => stateMegabytes === 100)
         .map(({ from, to, medianSeconds }) => [
-          `Time lost when scaling from ${from} to ${to} trainers with a state of 100 MB`,
+          `Time lost when scaling from ${from} to ${to} trainers`,
           `${twoDecimals(medianSeconds)} s`,
           '',
         ]),
@@ -165,14 +159,20 @@ const scale: Summary = {
       ]),
     outage: (results: readonly OutageResult[]) =>
       results.map(({ what, ratios }) => [
-        `Median relative throughput while the coordinator is ${caseName(what)}`,
+        `Median throughput while the coordinator is ${caseName(what)}`,
         twoDecimals(spreadOf(ratios).median),
         '1 (no failures)',
       ]),
+  },
+};
+
+const scale: Summary = {
+  header: ['measurement', 'Thaw', 'baseline'],
+  parts: {
     'control-plane': (results: readonly ControlPlaneResult[]) => {
       const [few, many] = [8, 256].map((count) => found(results, ({ devices }) => devices === count));
       const row = (title: string, cell: (result: ControlPlaneResult) => number) => [
-        `${title}, 256 simulated trainers`,
+        `${title}, 256 trainers`,
         many ? `${grouped(cell(many))} ms` : '',
         few ? `${grouped(cell(few))} ms (eight trainers)` : '',
       ];
@@ -186,18 +186,12 @@ const scale: Summary = {
       const [results, videos] = [all.filter((one) => !one.videos), all.filter((one) => one.videos)];
       const peaksOf = ({ processes }: LargeSetResult): number[] => processes.map(({ peakMegabytes }) => peakMegabytes);
       return [
-        ...results.map((one) => [`One million images: \`${one.what.replace(/,|$/, '`$&')}`, seconds(one.seconds), '']),
+        ...results.map((one) => [`1,000,000 images: \`${one.what.replace(/,|$/, '`$&')}`, seconds(one.seconds), '']),
         ...(results.length > 0
-          ? [
-              [
-                'One million images: peak memory of a process',
-                `${grouped(Math.max(...results.flatMap(peaksOf)))} MB`,
-                '',
-              ],
-            ]
+          ? [['1,000,000 images: peak memory of a process', `${grouped(Math.max(...results.flatMap(peaksOf)))} MB`, '']]
           : []),
         ...videos.map((one) => [
-          `${grouped(Number(one.videos))} videos in a bucket: peak memory of the coordinator's processes until extraction begins, ${one.what}`,
+          `${grouped(Number(one.videos))} videos in a bucket: peak memory, ${one.what}`,
           `${grouped(sumOf(peaksOf(one)))} MB`,
           '',
         ]),
@@ -205,7 +199,7 @@ const scale: Summary = {
     },
     'joined-clips': (results: readonly JoinedClipsResult[]) =>
       results.map(({ what, clips, folderSeconds, tableSeconds }) => [
-        `${grouped(clips)} clips in a Kinetics-style table: ${what}`,
+        `${grouped(clips)} clips in a table: ${what}`,
         seconds(tableSeconds),
         `${seconds(folderSeconds)} (class folders)`,
       ]),
@@ -213,25 +207,29 @@ const scale: Summary = {
       results.map(({ name, isLimited, weightsBytes, trainerBytes, cpuSeconds }) => {
         const job = `${name === 'adapters' ? 'LoRA' : 'Last block'} of a ${gigabytes(weightsBytes)} model`;
         return [
-          `${job}${isLimited ? ' under a memory limit' : ''}: trainer's peak memory and CPU time`,
+          `${job}${isLimited ? ' under a memory limit' : ''}`,
           `${gigabytes(trainerBytes)}, ${seconds(cpuSeconds)}`,
           '',
         ];
       }),
     serving: (results: readonly ServingResult[]) =>
-      results
-        .filter(({ atOnce }) => atOnce !== 8)
-        .map(({ network, atOnce, perSecondRatio }) => [
-          `Relative throughput of \`thaw serve\`, ${network}, concurrency ${atOnce}`,
-          twoDecimals(perSecondRatio),
-          '1 (FastAPI with onnxruntime)',
-        ]),
+      rowsByGroup(
+        results.filter(({ atOnce }) => atOnce !== 8),
+        ({ network }) => network,
+        (network, all) => [
+          `\`thaw serve\`, ${network}, concurrency ${all.map(({ atOnce }) => atOnce).join(' and ')}`,
+          all.map(({ perSecondRatio }) => twoDecimals(perSecondRatio)).join(' and '),
+          '1 (FastAPI)',
+        ],
+      ),
   },
 };
 
 export const summaries: Readonly<Record<string, Summary>> = {
   accuracy,
   speed,
+  engines,
   'all-reduce': allreduce,
+  recovery,
   scale,
 };
