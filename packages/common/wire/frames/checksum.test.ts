@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { payloadChecksum } from './checksum.ts';
 
-/** The formula of docs/collective.md, word by word. */
+/** The formula at the top of checksum.ts, word by word. */
 function written(payload: Uint8Array): number {
   const sums = new Array<number>(16).fill(0);
   const padded = new Uint8Array(Math.ceil(payload.length / 64) * 64);

@@ -1,5 +1,10 @@
 // The checksum of a frame's payload (docs/collective.md). The sender and every receiver compute it for all gradients,
 // so it must be faster than the broker.
+//
+// All arithmetic is in uint32, and t(x) is x rotated left by 13 bits and then multiplied by 0x9e3779b1.
+// 1. Pad the payload with zeros to a multiple of 64 bytes, and initialize sixteen accumulators to 0.
+// 2. Mix little-endian word number w into accumulator w mod 16: s = t(s + word * 0x85ebca77).
+// 3. Initialize the checksum c to the payload's length in bytes, and mix in each accumulator in order: c = t(c xor s).
 
 import { copyBytes } from '../../system/copy-bytes.ts';
 import { instantiateKernels, type KernelMemory, pageBytes } from '../../system/instantiate.ts';
