@@ -39,7 +39,7 @@ export function affectedTests(changed, tests, { outputs }) {
   let left = 0;
   for (const test of tests) {
     const sources = sourcesOf(test.in, outputs);
-    const isLong = sources.has(startsRuns) || /^test\/.*\.slow\.test\.ts$/.test(test.in);
+    const isLong = sources.has(startsRuns) || /^test\/.*\.(slow|extended)\.test\.ts$/.test(test.in);
     if (isLong && !changed.has(test.in)) left++;
     else if (isAffected(sources, changed)) reached.push(test);
   }

@@ -1,6 +1,6 @@
 #!/bin/sh
 # `npm test`: sets up what is missing, then runs the checks and the fast tests in one `node --test` run, whose summary comes
-# last. `test:slow` runs `*.slow.test.ts`, and `test:all` runs both kinds.
+# last. `test:slow` runs `*.slow.test.ts`, `test:extended` runs `*.extended.test.ts`, and `test:all` runs all three kinds.
 # `npm test -- FOLDER…` runs all tests of some folders or files, `npm test -- --changed=main` those affected by
 # changes since a commit; other arguments are passed on to node: `npm test -- --test-name-pattern=resume`. Fails without
 # nats-server or the TensorFlow engine: nothing is skipped because a component is missing, except for Chromium.
@@ -12,7 +12,8 @@ for argument in "$@"; do
   shift
   case $argument in
     --slow) kinds=slow ;;
-    --all) kinds='quick slow' ;;
+    --extended) kinds=extended ;;
+    --all) kinds='quick slow extended' ;;
     --changed=*) changed=$argument ;;
     -*) set -- "$@" "$argument" ;;
     *)
@@ -73,8 +74,8 @@ fi
 status=0
 for kind in ${kinds:-quick}; do
   case $kind in
-    quick) some=$(echo "$found" | grep -v '\.slow\.test\.ts$' || true) ;;
-    slow) some=$(echo "$found" | grep '\.slow\.test\.ts$' || true) ;;
+    quick) some=$(echo "$found" | grep -Ev '\.(slow|extended)\.test\.ts$' || true) ;;
+    *) some=$(echo "$found" | grep "\.$kind\.test\.ts\$" || true) ;;
   esac
   run "$some" "$@" || status=$?
 done

@@ -13,7 +13,7 @@ export const updatesGoldenText = ['text', '1'].includes(process.env.UPDATE_GOLDE
  * with the section of that title.
  */
 export function goldenFile(testUrl: string): (title: string, text: string | readonly string[]) => void {
-  const file = fileURLToPath(testUrl).replace(/(\.slow)?\.test\.ts$/, '.golden.txt');
+  const file = fileURLToPath(testUrl).replace(/(\.slow|\.extended)?\.test\.ts$/, '.golden.txt');
   const sections = updatesGoldenText ? new Map<string, string>() : readSections(file);
   return (title, text) => {
     const actual = `${[text].flat().join('\n')}\n`;

@@ -1,0 +1,3 @@
+import { testAccumulatedSteps } from './accumulated-steps.ts';
+
+testAccumulatedSteps('host');
