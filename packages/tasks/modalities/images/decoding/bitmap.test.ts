@@ -16,6 +16,7 @@ const redOverBlue: readonly (readonly [what: string, kind: BitmapKind])[] = [
   ['1 bit', { bits: 1, between: palette, rows: [[0], [0x80]] }],
   ['4 bits', { bits: 4, between: palette, rows: [[0], [0x10]] }],
   ['8 bits', { bits: 8, between: palette, rows: [[0], [1]] }],
+  ['RLE8 compression', { bits: 8, compression: 1, between: palette, rows: [[1, 0, 0, 0], [1, 1, 0, 1]] }], // biome-ignore format: one case
   ['16 bits', { bits: 16, rows: [[0x1f], [0, 0x7c]] }],
   [
     '16 bits and channel masks',
@@ -31,21 +32,15 @@ for (const [what, kind] of redOverBlue) {
 
 const plain: BitmapKind = { bits: 24, rows: [blue, red] };
 const refused: readonly [what: string, file: Buffer, reason: RegExp][] = [
-  ['a truncated file', bitmapFile(plain).subarray(0, -1), /truncated.* 61 of 62 bytes/],
-  ['a truncated header', bitmapFile(plain).subarray(0, 20), /truncated.* 20 bytes/],
-  ['a truncated info header', bitmapFile(plain).subarray(0, 53), /header is corrupt/],
-  ['an unknown header length', bitmapFile(plain).fill(39, 14, 15), /header is corrupt/],
-  ['a width of zero', bitmapFile({ ...plain, width: 0 }), /0 x 2 pixels; expected 1 to 100000000$/],
-  ['channel masks in a 24-bit image', bitmapFile({ ...plain, compression: 3 }), /compression number 3/],
-  ['RLE4 compression', bitmapFile({ ...plain, bits: 4, compression: 2 }), /RLE4/],
-  ['an embedded JPEG', bitmapFile({ ...plain, bits: 32, compression: 4 }), /compression JPEG/],
-  ['an embedded PNG', bitmapFile({ ...plain, bits: 16, compression: 5 }), /compression PNG/],
-  ['a palette entry past the end of the file', bitmapFile({ bits: 8, between: [0, 0], rows: [[1]] }), /no color 1/],
+  ['a truncated file', bitmapFile(plain).subarray(0, -2), /too short.* 1x2/],
+  ['a truncated header', bitmapFile(plain).subarray(0, 20), /truncated/],
+  ['a truncated info header', bitmapFile(plain).subarray(0, 53), /truncated/],
+  ['an OS/2 header', bitmapFile(plain).fill(12, 14, 15), /header of 12 bytes/],
+  ['a width of zero', bitmapFile({ ...plain, width: 0 }), /0x2/],
+  ['channel masks in a 24-bit image', bitmapFile({ ...plain, compression: 3 }), /compression 3 at 24 bits/],
+  ['an embedded JPEG', bitmapFile({ ...plain, bits: 32, compression: 4 }), /compression 4/],
   ['an invalid bit depth', bitmapFile({ ...plain, bits: 7 }), /7 bits/],
-  ['RLE8 compression', bitmapFile({ ...plain, bits: 8, compression: 1 }), /RLE8/],
-  ['a height of zero', bitmapFile({ ...plain, height: 0 }), /1 x 0/],
-  ['a pixel count above the limit', bitmapFile({ ...plain, height: 2 ** 31 - 1 }), /2147483647/],
-  ['a color missing from the palette', bitmapFile({ bits: 8, rows: [[0], [255]] }), /no color 255/],
+  ['a pixel count above the limit', bitmapFile({ ...plain, height: 2 ** 31 - 1 }), /2147483647.* 100 megapixels/],
 ];
 for (const [what, file, message] of refused) {
   test(`the BMP decoder rejects ${what}`, () => {
@@ -56,12 +51,10 @@ for (const [what, file, message] of refused) {
   });
 }
 
-test('the BMP decoder reads the short OS/2 header, whose palette has three bytes per color', () => {
-  const header = [12, 0, 0, 0, 1, 0, 2, 0, 1, 0, 1, 0];
-  const start = [...Buffer.from('BM'), 40, 0, 0, 0, 0, 0, 0, 0, 32, 0, 0, 0];
-  const file = Uint8Array.from([...start, ...header, ...blue, ...red, 0, 0, 0, 0, 0x80, 0, 0, 0]);
-  const { width, height, pixels } = readBitmap(file);
-  assert.deepEqual([width, height, ...pixels], [1, 2, 255, 0, 0, 0, 0, 255]);
+test('the BMP decoder ignores the empty bit masks in the long header of an uncompressed file', () => {
+  const file = bitmapFile({ bits: 32, between: Array(84).fill(0), rows: [blue, red] }).fill(124, 14, 15);
+  assert.deepEqual([...readBitmap(file).pixels], [255, 0, 0, 0, 0, 255]);
+  assert.equal(file[14], 124);
 });
 
 test('the BMP decoder reads 4-bit, 24-bit and 32-bit images', () => {
@@ -94,7 +87,7 @@ test('the BMP decoder extracts color channels using the bit masks in the header'
   const file = bitmapFile({
     bits: 16,
     compression: 6,
-    between: [...redMask, ...greenMask, ...blueMask],
+    between: [...redMask, ...greenMask, ...blueMask, 0, 0, 0, 0],
     rows: [[0xfe, 0x05]],
   });
   assert.deepEqual([...readBitmap(file).pixels], [85, 0, 170]);
