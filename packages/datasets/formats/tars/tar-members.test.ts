@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tarEntry, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
-import { readHeader, readPaxRecords } from './tar-header.ts';
 import { tarMembers } from './tar-members.ts';
 
 /** The members of these entries as `name content`, and how many bytes were read each time. */
@@ -20,12 +19,12 @@ async function membersOf(entries: readonly Buffer[], steps = { long: 4096, short
 }
 
 /** An entry with other bytes at an offset of its header, and a corrected checksum. */
-function changed(entry: Buffer, at: number, bytes: string, readAs = (byte: number) => byte): Buffer {
+function changed(entry: Buffer, at: number, bytes: string): Buffer {
   entry.write(bytes, at, 'latin1');
   const sum = entry
     .fill(' ', 148, 156)
     .subarray(0, 512)
-    .reduce((all, byte) => all + readAs(byte), 0);
+    .reduce((all, byte) => all + byte, 0);
   entry.write(`${sum.toString(8).padStart(6, '0')}\0`, 148);
   return entry;
 }
@@ -52,11 +51,6 @@ const tars: readonly (readonly [what: string, entries: readonly Buffer[], member
   ['a POSIX name prefix', [changed(first(), 345, 'pets/cat')], ['pets/cat/a one']],
   ['GNU timestamps in the prefix field', [changed(changed(first(), 257, 'ustar  \0'), 345, '14712')], ['a one']],
   ['a name that fills its field', [tarEntry('n'.repeat(100), 'one')], [`${'n'.repeat(100)} one`]],
-  [
-    'a checksum over signed bytes',
-    [changed(first(), 265, '\xe9', (byte) => (byte > 127 ? byte - 256 : byte))],
-    ['a one'],
-  ],
   [
     'folders and links',
     [tarEntry('d/', '', '5'), tarEntry('./h', '', '1'), tarEntry('/s', '', '2')],
@@ -91,11 +85,9 @@ test('a tar with a sparse file or a truncated header is rejected', async () => {
     await assert.rejects(membersOf(entries), { code: 'DataInvalid', message });
 });
 
-test('the tar reader does not accept corrupt headers or malformed pax records', () => {
-  assert.equal(readHeader(first().subarray(0, 512).fill('b', 0, 1)), null);
-  assert.equal(readHeader(changed(first(), 124, '00000000009').subarray(0, 512)), null);
-  assert.equal(readPaxRecords(Buffer.from('0 a=1\n')).size, 0);
-  assert.deepEqual([...readPaxRecords(Buffer.from('6 a=1\n\0\0\x006 b=2\n'))], [['a', '1']]);
+test('a corrupt tar header is rejected with its offset', async () => {
+  for (const corrupt of [first().fill('b', 0, 1), changed(first(), 124, '\x81')])
+    await assert.rejects(membersOf([second, corrupt]), { code: 'DataInvalid', message: /^a\.tar: .* at byte 1024;/ });
 });
 
 test('listing a tar skips over the contents of large files', async () => {

@@ -3,7 +3,8 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { knownFile } from '@thaw/common/text/known-files.ts';
-import { blockBytes, entryTypes, readHeader, readPaxRecords, type TarHeader, textUntilZero } from './tar-header.ts';
+import { Header } from 'tar/header';
+import { Pax } from 'tar/pax';
 
 /** A local or remote tar. */
 export interface OpenTar {
@@ -28,6 +29,14 @@ export interface TarMember {
   read(): Promise<Buffer>;
 }
 
+interface TarHeader {
+  readonly name: string;
+  readonly type: Header['type'];
+  /** Size of the entry's content, excluding block padding. */
+  readonly bytes: number;
+}
+
+const blockBytes = 512;
 /** Maximum run of zero bytes to scan for another archive, because tars can be concatenated. */
 const zerosMax = 2 ** 20;
 /** Maximum size of a long name or pax entry, which is read into memory. */
@@ -56,7 +65,7 @@ export async function* tarMembers(tar: OpenTar): AsyncGenerator<TarMember> {
       throw new ThawError('DataInvalid', `${found}; the file is corrupt or not a tar`);
     }
     zeros = 0;
-    const isExtension = header.type === entryTypes.longName || header.type === entryTypes.pax;
+    const isExtension = header.type === 'NextFileHasLongPath' || header.type === 'ExtendedHeader';
     const { name, type, bytes } = isExtension ? header : { ...header, ...overrides };
     if (!Number.isSafeInteger(bytes) || bytes < 0 || (isExtension && bytes > extensionBytesMax)) {
       const found = `${tar.shown}: the entry at byte ${position - blockBytes} has the invalid size ${bytes}`;
@@ -65,28 +74,41 @@ export async function* tarMembers(tar: OpenTar): AsyncGenerator<TarMember> {
     const offset = position;
     position += Math.ceil(bytes / blockBytes) * blockBytes;
     if (offset + bytes > tar.bytes) throw truncatedError(tar, `${name}, which ends at byte ${offset + bytes}`);
-    if (type === entryTypes.longName) overrides = { ...overrides, name: textUntilZero(await read(offset, bytes)) };
-    else if (type === entryTypes.pax) overrides = { ...overrides, ...paxOverrides(await read(offset, bytes)) };
+    if (type === 'NextFileHasLongPath')
+      overrides = { ...overrides, name: String(await read(offset, bytes)).replace(/\0.*/s, '') };
+    else if (type === 'ExtendedHeader')
+      overrides = { ...overrides, ...paxOverrides(String(await read(offset, bytes))) };
     else {
       overrides = {};
-      if (type === entryTypes.sparse) {
+      if (type === 'SparseFile') {
         const found = `${tar.shown}: ${name} is a sparse file`;
         throw new ThawError('DataInvalid', `${found}; expected a tar created without --sparse`);
       }
-      const isLink = entryTypes.links.some((one) => one === type);
-      if (!isLink && !entryTypes.members.some((one) => one === type)) continue;
+      const isLink = type === 'Link' || type === 'SymbolicLink';
+      if (!isLink && type !== 'File' && type !== 'ContiguousFile') continue;
       yield { name: name.replace(/^(\.?\/)+/, ''), offset, bytes, isLink, read: () => read(offset, bytes) };
     }
   }
 }
 
-function paxOverrides(bytes: Buffer): Partial<TarHeader> {
-  const records = readPaxRecords(bytes);
-  const [name, length] = [records.get('GNU.sparse.name') ?? records.get('path'), records.get('size')];
+/** Parses a header; null if the block is not a valid header. */
+function readHeader(block: Buffer): TarHeader | null {
+  try {
+    const { cksumValid, path: name = '', type, size: bytes = 0 } = new Header(block);
+    return cksumValid ? { name, type, bytes } : null;
+  } catch {
+    return null; // a short block, or an invalid base-256 number
+  }
+}
+
+function paxOverrides(records: string): Partial<TarHeader> {
+  const { path, size: bytes } = Pax.parse(records);
+  // Pax drops GNU's records.
+  const name = /^\d+ GNU\.sparse\.name=(.*)/m.exec(records)?.[1] ?? path;
   return {
     ...(name !== undefined && { name }),
-    ...(length !== undefined && { bytes: Number(length) }),
-    ...([...records.keys()].some((key) => key.startsWith('GNU.sparse.')) && { type: entryTypes.sparse }),
+    ...(bytes !== undefined && { bytes }),
+    ...(/^\d+ GNU\.sparse\./m.test(records) && { type: 'SparseFile' }),
   };
 }
 
