@@ -12,6 +12,7 @@ import { withoutSourceSecrets } from '@thaw/common/environment/without-source-se
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
+import { requireText } from '@thaw/common/text/decode-text.ts';
 import { type ClientAccess, connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
@@ -111,11 +112,11 @@ async function requireFolder({ cwd }: World, folder: string): Promise<void> {
 }
 
 async function readTokenFile({ cwd }: World, file: string): Promise<string> {
-  const text = await readFile(path.resolve(cwd, file), 'utf8').catch((cause: Error) => {
-    const expected = "expected a copy of .thaw/token from the run's output folder";
-    throw new ThawError('SourceNotFound', `--token ${file}: ${cause.message}; ${expected}`, { cause });
+  const expected = "a copy of .thaw/token from the run's output folder";
+  const bytes = await readFile(path.resolve(cwd, file)).catch((cause: Error) => {
+    throw new ThawError('SourceNotFound', `--token ${file}: ${cause.message}; expected ${expected}`, { cause });
   });
-  return text.trim();
+  return requireText(bytes, { file, code: 'AccessDenied', expected }).trim();
 }
 
 /** The status of the run. Throws NotRunning or AccessDenied. */

@@ -1,6 +1,5 @@
 // Chooses the job file and the overrides of `thaw run --resume`. An edit of the run's job file is applied or reported.
 
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -64,7 +63,8 @@ async function editedFile(
   { finish }: RunOptions,
 ): Promise<Pick<ChosenJob, 'file' | 'notice'>> {
   const location = path.join(jobFolder(saved, out), path.basename(saved.fileName));
-  const text = await readFile(location, 'utf8').catch(() => saved.jobText);
+  // A file that can no longer be decoded has been edited, and a missing one has not.
+  const text = await readJobText(location).catch(({ code }: ThawError) => (code === 'JobInvalid' ? '' : saved.jobText));
   if (isDeepStrictEqual(contentOf(text), contentOf(saved.jobText))) return { file: null };
   const file = shownPath(world, location);
   const { code = '' } = await readStoppedRun(out, await requireJobMarker(out));

@@ -193,10 +193,10 @@ async function checkEach(
   const chunker =
     model && (await openChunkerFor({ data, samples: model.samples }, { modality, spec, source: model.source }));
   invariant(modality.openCheck !== undefined, `${modality.noun}s are checked by decoding them as a trainer does`);
-  const reader = await modality.openCheck({ encoding: spec.data.encoding, arePairs: data.arePairs });
+  const reader = await modality.openCheck({ arePairs: data.arePairs });
   const positions = splitNames.flatMap((set) => Array.from(manifest.sets[set].ids, (id, row) => ({ set, id, row })));
   const [reasons, sampleWarnings] = [new Map<number, readonly string[]>(), new Map<number, readonly string[]>()];
-  const read = readerOf(data);
+  const read = readerOf(data, modality.canBeInline ? spec.data : {});
   const contents = new Map<string, string>();
   let done = 0;
   const check = async ({ set, row }: (typeof positions)[number], position: number): Promise<void> => {

@@ -15,6 +15,13 @@ import { digestBytes } from './digests/file-stamps.ts';
 /** Cache subfolder for the files of extracted samples. */
 export const writtenFolder = 'written';
 
+const extension = '.texts';
+
+/** Returns the encoding of a sample in a file. Extracted samples are UTF-8, whatever the encoding of their source. */
+export function sampleEncoding(file: string, datasetEncoding: string | undefined): string | undefined {
+  return file.endsWith(extension) ? undefined : datasetEncoding;
+}
+
 const writeBufferBytes = 2 ** 20;
 
 export class ExtractedSamples {
@@ -29,7 +36,7 @@ export class ExtractedSamples {
 
   /** `source` is the cache key, and must include everything that affects the content. */
   constructor(cacheDirectory: string, source: string) {
-    this.#file = path.join(cacheDirectory, writtenFolder, `${digestOf(source).slice(-32)}.texts`);
+    this.#file = path.join(cacheDirectory, writtenFolder, `${digestOf(source).slice(-32)}${extension}`);
     this.#temporary = temporaryName(this.#file);
   }
 

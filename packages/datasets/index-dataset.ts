@@ -126,7 +126,11 @@ export async function findSamples(spec: DataSpec, options: IndexOptions): Promis
   };
 }
 
-async function identify(found: ListedSamples, { of }: DataSpec, options: IndexOptions): Promise<IdentifiedList> {
+async function identify(
+  found: ListedSamples,
+  { of, encoding }: DataSpec,
+  options: IndexOptions,
+): Promise<IdentifiedList> {
   const { listed, root, remote, bucket } = found;
   const files = await found.filesOf();
   if (!of.canBeInline) return { listed, samples: listed, files: [files] };
@@ -134,7 +138,7 @@ async function identify(found: ListedSamples, { of }: DataSpec, options: IndexOp
     remote &&
     (({ file, offset, bytes }) =>
       remote.read({ path: bucket?.objectPath(file) ?? path.relative(root, file), offset, bytes }));
-  const textPrints = await cachedTextPrints(listed, { ...options, files, readRemote });
+  const textPrints = await cachedTextPrints(listed, { ...options, files, readRemote, encoding });
   return { listed, samples: listed, files: [files], textPrints };
 }
 

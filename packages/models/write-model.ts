@@ -1,6 +1,6 @@
 // Writes OUT/model: the graph, and the model in each requested format. Every file is written atomically.
 
-import { copyFile, readFile } from 'node:fs/promises';
+import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import { writeAtomicWith, writeJsonAtomic } from '@thaw/common/system/write-file.ts';
@@ -21,6 +21,7 @@ import { writePieces } from './large-fields.ts';
 import { writeOnnx } from './onnx/onnx-files.ts';
 import { modelProgram } from './program/model-program.ts';
 import { savedModelFile } from './saved-model/write-saved-model.ts';
+import { readModelJson } from './sources/model-file.ts';
 import { writeForTimm, writeTransformersFolder } from './torch/torch-files.ts';
 import { writeForTransformers } from './transformers/transformers-files.ts';
 
@@ -49,7 +50,7 @@ export async function writeModel(out: string, model: ExportableModel, options: E
 async function writeTokenizerConfig(source: TokenizerFiles, file: string, isChat: boolean): Promise<void> {
   const { openTokenizer } = await import('@thaw/tasks/modalities/texts/tokenize.ts');
   const { endToken, dividesNumbers } = await openTokenizer(source);
-  const settings = JSON.parse(await readFile(source.config, 'utf8')) as { readonly tokenizer_class?: string };
+  const settings = (await readModelJson(source.config)) as { readonly tokenizer_class?: string };
   // transformers 5 rebuilds tokenizers of this class and drops per-digit splitting, which SmolLM2 uses.
   const isRebuilt = dividesNumbers && /^GPT2Tokenizer(Fast)?$/.test(settings.tokenizer_class ?? '');
   const changes = {

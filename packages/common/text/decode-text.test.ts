@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { goldenFile } from '../../../test/support/golden.ts';
-import { type DecodeFailure, decodeText, isEncoding } from './decode-text.ts';
+import type { ThawError } from '../errors/thaw-error.ts';
+import { type DecodeFailure, decodeText, isEncoding, pieceDecoder, previewText, requireText } from './decode-text.ts';
 
 const golden = goldenFile(import.meta.url);
 
@@ -22,19 +23,17 @@ const cases: readonly (readonly [what: string, bytes: Buffer, said: string | Dec
   ['decodes UTF-8 by default', bytes('a,Ё€\n'), 'a,Ё€\n'],
   ['decodes UTF-8 with a BOM', bytes('\uFEFFé'), 'é'],
   ['decodes UTF-16LE with a BOM', Buffer.from('\uFEFFa,Ё', 'utf16le'), 'a,Ё'],
-  ['decodes UTF-16LE without a BOM', Buffer.from('a,Ё', 'utf16le'), 'a,Ё'],
   ['decodes UTF-16BE with a BOM', bigEndian('\uFEFFa,Ё'), 'a,Ё'],
-  ['decodes UTF-16BE without a BOM', bigEndian('a,Ё'), 'a,Ё'],
   ['a BOM overrides the declared encoding', Buffer.from('\uFEFFa,Ё', 'utf16le'), 'a,Ё', 'windows-1252'],
   ['decodes windows-1252', bytes([0x4c, 0x92, 0xe9, 0x80]), 'L’é€', 'windows-1252'],
   ['decodes latin1 as windows-1252', bytes([0x80]), '€', 'latin1'],
   ['decodes windows-1251', bytes([0xca, 0xee, 0xf2]), 'Кот', 'windows-1251'],
   ['decodes a GBK character that is also valid UTF-8 as GBK', bytes([0xc3, 0xa8]), '猫', 'gbk'],
-  ['rejects text in an undeclared code page', bytes('a\r\nb\rc\n', [0xca]), { line: 4, found: 'UTF-8' }],
-  ['rejects bytes that are invalid in the declared encoding', bytes([0x80]), { found: 'shift_jis' }, 'shift_jis'],
-  ['rejects UTF-8 declared as windows-1252', bytes('Café'), { found: 'UTF-8' }, 'windows-1252'],
-  ['rejects Chinese UTF-8 declared as GBK', bytes('猫'), { found: 'UTF-8' }, 'gbk'],
-  ['rejects a truncated UTF-16 character', bytes([0xff, 0xfe, 0x41]), { found: 'utf-16le' }],
+  ['rejects text in an undeclared code page', bytes('a\r\nb\rc\n', [0xca]), { found: 'UTF-8' }],
+  ['rejects bytes that are invalid in the declared encoding', bytes([0x81]), { found: 'shift_jis' }, 'shift_jis'],
+  ['rejects a truncated UTF-16 character', bytes([0xff, 0xfe, 0x41]), { found: 'UTF-16' }],
+  ['rejects UTF-16 without a BOM', Buffer.from('a,b', 'utf16le'), { line: 1, found: 'NUL' }],
+  ['a UTF-8 BOM overrides the declared encoding', bytes('\uFEFFé'), 'é', 'windows-1252'],
   ['rejects an .xlsx workbook given as text', archive('[Content_Types].xml'), { found: 'a workbook (.xlsx)' }],
   ['rejects an .ods workbook given as text', archive('mimetypeapplication/vnd.oasis'), { found: 'a workbook (.ods)' }],
   ['rejects a ZIP archive given as text', archive('list.csv'), { found: 'a ZIP archive' }],
@@ -53,12 +52,7 @@ const cases: readonly (readonly [what: string, bytes: Buffer, said: string | Dec
   ['rejects a NUL byte in the last line', bytes('ab\nc\0'), { line: 2, found: 'NUL' }],
   ['rejects a NUL byte in a middle line', bytes('a\nb\0\nc\n'), { line: 2, found: 'NUL' }],
   ['rejects a file of only NUL bytes', bytes([0, 0, 0]), { line: 1, found: 'NUL' }],
-  ['reports the line number of an invalid UTF-8 byte', bytes('é\nb\n', [0xca], '\nc\n'), { line: 3, found: 'UTF-8' }],
   ['accepts a C1 control character in UTF-8', bytes('a\x85'), 'a\x85'],
-  ['0xFE as the second byte is not mistaken for a BOM', bytes([0x61, 0xfe]), 'aþ', 'windows-1252'],
-  ['0xFF as the second byte is not mistaken for a BOM', bytes([0x61, 0xff]), 'aÿ', 'windows-1252'],
-  ['0xFE as the first byte is not mistaken for a BOM', bytes([0xfe, 0x61]), 'þa', 'windows-1252'],
-  ['non-tabular text is decoded entirely in the declared code page', bytes('é\n', [0xe9]), 'Ã©\né', 'windows-1252'],
   [
     'decodes the windows-1252 characters from 0x80 to 0x9F',
     bytes(Array.from({ length: 32 }, (_, i) => 0x80 + i)),
@@ -77,31 +71,42 @@ for (const [what, given, expected, encoding] of cases) {
   });
 }
 
-test('a table is decoded correctly if some rows are UTF-8 and others use a legacy code page', () => {
-  const joined = (encoding: string, ...parts: Parameters<typeof bytes>) =>
-    decodeText(bytes(...parts), encoding, { areRows: true });
-  assert.equal(joined('windows-1252', 'Café\nno\n', [0xe9, 10], 'é 🙂\n', [0x92]), 'Café\nno\né\né 🙂\n’');
-  assert.equal(joined('windows-1251', 'Кот\n', [0xca, 0xee, 0xf2]), 'Кот\nКот');
-  // These bytes are a letter of UTF-8, too.
-  assert.equal(joined('windows-1251', [0xcd, 0xb3, 10, 0xca, 0xee, 0xf2]), 'Ні\nКот');
-  assert.equal(joined('windows-1251', [0xd0, 0x90, 0xcd, 0xb3, 10, 0xca]), 'РђНі\nК');
-  assert.match(Object(joined('gbk', '猫\n', [0xb9, 0xb7])).found, /valid gbk/);
-  // The Greek code page has no letter at 0xD2.
-  assert.match(Object(joined('windows-1253', [0xd2, 10], 'α\n')).found, /valid windows-1253/);
-  assert.match(Object(joined('windows-1253', 'α\n', [0xd2])).found, /valid windows-1253/);
-  assert.match(Object(joined('windows-1252', 'Café\nno\n')).found, /^UTF-8 .*windows-1252/);
-});
-
 test('encoding names follow the WHATWG Encoding Standard', () => {
   assert.deepEqual(['windows-1252', 'CP1251', 'latin1', 'cp850', ''].map(isEncoding), [true, true, true, false, false]);
 });
 
-test('the warning about a file with mixed encodings counts the lines that contain non-ASCII UTF-8', () => {
-  const warnings: string[] = [];
-  const decoding = { areRows: true, warn: (warning: string) => warnings.push(warning) };
-  for (const rows of ['no\n', 'é\nno\n', 'é\nno\nà\n']) decodeText(bytes(rows, [0xe9]), 'windows-1252', decoding);
-  assert.deepEqual(
-    warnings.map((warning) => warning.split(' in UTF-8')[0]),
-    ['a line is', '2 lines are'],
-  );
+const table = { file: 'a.csv', code: 'DataInvalid', expected: 'a table' } as const;
+
+test('the error for an undecodable file names the file, and the setting if there is one', () => {
+  const [latin, setting] = [bytes('K', [0xe4], 'fer'), 'data.encoding'];
+  for (const [what, source, remedy] of [
+    ['without a setting', table, /UTF-8$/],
+    ['with an unused setting', { ...table, setting }, /set data\.encoding/],
+    ['with a wrong setting', { ...table, setting, encoding: 'utf-8' }, /data\.encoding, which is utf-8$/],
+  ] as const)
+    assert.throws(
+      () => requireText(latin, source),
+      ({ code, message }: ThawError) => {
+        golden(`the error ${what}`, [message]);
+        return code === 'DataInvalid' && message.startsWith('a.csv: ') && remedy.test(message);
+      },
+    );
+});
+
+test('a file that is decoded in pieces gives the same text wherever the pieces end', () => {
+  const text = 'aЁ\n猫🙂';
+  for (const whole of [bytes(text), bytes(`\uFEFF${text}`), bigEndian(`\uFEFF${text}`)]) {
+    for (let end = 3; end < whole.length; end++) {
+      const decode = pieceDecoder(table);
+      assert.equal(decode(whole.subarray(0, end), false) + decode(whole.subarray(end), true), text);
+    }
+  }
+  const decode = pieceDecoder(table);
+  assert.equal(decode(bytes('a', [0xd0]), false), 'a');
+  assert.throws(() => decode(bytes(), true), { code: 'DataInvalid' });
+});
+
+test('a preview accepts invalid bytes and drops a truncated last character', () => {
+  assert.equal(previewText(bytes('a', [0xe4], 'b', [0xd0])), 'a\uFFFDb');
+  assert.equal(previewText(bigEndian('\uFEFFab').subarray(0, 5)), 'a');
 });

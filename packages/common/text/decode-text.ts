@@ -1,128 +1,111 @@
-// Decodes text files: UTF-8 or UTF-16, with or without a byte order mark, or a code page that the user specifies. An
-// invalid byte is reported with its line number and never replaced.
+// Decodes all text that users supply. A byte order mark decides the encoding; without one, the text is in the declared
+// encoding, or else in UTF-8. Nothing is guessed, and an invalid byte is an error.
 
-import { isAscii, isUtf8 } from 'node:buffer';
+import { getBOMEncoding, normalizeEncoding, TextDecoder } from '@exodus/bytes/encoding.js';
+import type { ErrorCode } from '../errors/catalogue.ts';
+import { ThawError } from '../errors/thaw-error.ts';
 import { knownFile } from './known-files.ts';
 
-/** Why a file cannot be decoded, as parts of an error message. */
+/** Why bytes cannot be decoded, as parts of an error message. */
 export interface DecodeFailure {
   /** 1-based line number; absent if the problem concerns the whole file. */
   readonly line?: number;
   readonly found: string;
   /** How to obtain the real text file, if this one is an archive or a placeholder. */
   readonly remedy?: string;
+  /** Whether the file may be text in another encoding. */
+  readonly isMisencoded?: true;
 }
 
-/** Double-byte code pages, in which a short text may happen to be valid UTF-8. */
-const wideCodePage = /^(gb|big5|euc|shift|iso-2022)/;
-
-/** The characters 0x80 to 0x9F of windows-1252. Some Node.js versions decode them as control characters. */
-const windows1252 =
-  '\u20AC\x81\u201A\u0192\u201E\u2026\u2020\u2021\u02C6\u2030\u0160\u2039\u0152\x8D\u017D\x8F' +
-  '\x90\u2018\u2019\u201C\u201D\u2022\u2013\u2014\u02DC\u2122\u0161\u203A\u0153\x9D\u017E\u0178';
+/** A text file, as its errors describe it. */
+export interface TextFile {
+  readonly file: string;
+  readonly code: ErrorCode;
+  /** The expected content, such as "a job file (YAML)". */
+  readonly expected: string;
+  /** The declared encoding, by a name of the WHATWG Encoding Standard. */
+  readonly encoding?: string | undefined;
+  /** The setting that declares the encoding; absent if the file has to be Unicode. */
+  readonly setting?: string | undefined;
+}
 
 export function isEncoding(name: string): boolean {
-  try {
-    return new TextDecoder(name).encoding !== '';
-  } catch {
-    return false;
-  }
+  return (normalizeEncoding(name) ?? 'replacement') !== 'replacement';
 }
 
-interface Decoding {
-  /** Whether the lines are table rows, which may come from several files and so mix UTF-8 with a code page. */
-  readonly areRows?: boolean;
-  /** Receives the warning about mixed encodings. */
-  readonly warn?: (warning: string) => void;
+/** Decodes a whole file. Throws a ThawError with the file's code. */
+export function requireText(bytes: Uint8Array, source: TextFile): string {
+  const text = decodeText(bytes, source.encoding);
+  if (typeof text === 'string') return text;
+  throw decodeError(text, source);
 }
 
-/** Decodes a text. `encoding`: a name that the Encoding Standard knows, for a text that is not Unicode. */
-export function decodeText(bytes: Uint8Array, encoding?: string, decoding: Decoding = {}): string | DecodeFailure {
-  const other = knownFile(bytes);
-  if (other) return { found: other.what, ...(other.remedy !== undefined && { remedy: other.remedy }) };
-  const text = textOf(bytes, encoding, decoding);
-  if (typeof text !== 'string') return text;
-  const zero = text.indexOf('\0');
-  return zero < 0 ? text : { line: text.slice(0, zero).split('\n').length, found: 'a NUL byte (binary data)' };
+export function decodeText(bytes: Uint8Array, encoding?: string): string | DecodeFailure {
+  return otherFile(bytes) ?? decodePiece(decoderFor(bytes, encoding), bytes, true);
 }
 
-function textOf(bytes: Uint8Array, encoding: string | undefined, { areRows, warn }: Decoding): string | DecodeFailure {
-  const unicode = unicodeOf(bytes);
-  const { encoding: named } = new TextDecoder(encoding);
-  if (unicode !== 'utf-8' || named === 'utf-8') return decodeStrictly(bytes, unicode);
-  const isWide = wideCodePage.test(named);
-  if (isUtf8(bytes) && (isWide ? /[\u0800-\uFFFF]/ : /[\u0080-\uFFFF]/).test(new TextDecoder().decode(bytes)))
-    return { found: `UTF-8 instead of ${named}` };
-  return areRows && !isWide ? lineByLine(bytes, named, warn) : decodeStrictly(bytes, named);
-}
-
-/** Decodes a single-byte code page in which some lines may be UTF-8. */
-function lineByLine(bytes: Uint8Array, encoding: string, warn: Decoding['warn']): string | DecodeFailure {
-  const isUnicode = unicodeLines(encoding);
-  const pieces: string[] = [];
-  let [start, current, count] = [0, encoding, 0];
-  for (let at = 0; at < bytes.length; ) {
-    const found = bytes.indexOf(lineFeed, at);
-    const end = found < 0 ? bytes.length : found + 1;
-    const line = bytes.subarray(at, end);
-    const hasNonAscii = !isAscii(line);
-    const lineEncoding = hasNonAscii ? (isUnicode(line) ? 'utf-8' : encoding) : current;
-    if (hasNonAscii && lineEncoding === 'utf-8') count += 1;
-    if (lineEncoding !== current) {
-      const piece = decodeStrictly(bytes.subarray(start, at), current);
-      if (typeof piece !== 'string') return piece;
-      pieces.push(piece);
-      [start, current] = [at, lineEncoding];
-    }
-    at = end;
-  }
-  const found = count === 1 ? 'a line is' : `${count} lines are`;
-  if (count > 0) warn?.(`${found} in UTF-8 and others in ${encoding}; each line is decoded in its own encoding`);
-  const last = decodeStrictly(bytes.subarray(start), current);
-  return typeof last === 'string' ? pieces.join('') + last : last;
-}
-
-const lineFeed = 0x0a;
-
-/**
- * Distinguishes UTF-8 lines from code page lines. Some code page words happen to be valid UTF-8 ("\u041D\u0456" in
- * windows-1251), but they then decode to characters outside the code page.
- */
-function unicodeLines(encoding: string): (line: Uint8Array) => boolean {
-  const codePageCharacters = new Set(
-    new TextDecoder(encoding).decode(Uint8Array.from({ length: 128 }, (_, i) => 128 + i)),
-  );
-  return (line) => {
-    if (!isUtf8(line)) return false;
-    const letters = new TextDecoder().decode(line).match(/[\u0080-\u07FF]/g) ?? [];
-    return letters.every((letter) => codePageCharacters.has(letter));
+/** Returns a function that decodes a file's consecutive pieces, which may end within a character. It throws like requireText(). */
+export function pieceDecoder(source: TextFile): (piece: Uint8Array, isLast: boolean) => string {
+  let decoder: Decoder | undefined;
+  return (piece, isLast) => {
+    const isFirst = decoder === undefined;
+    decoder ??= decoderFor(piece, source.encoding);
+    const text = (isFirst && otherFile(piece)) || decodePiece(decoder, piece, isLast);
+    if (typeof text === 'string') return text;
+    const { line: _lineInPiece, ...failure } = text;
+    throw decodeError(isFirst ? text : failure, source);
   };
 }
 
-function decodeStrictly(bytes: Uint8Array, encoding: string): string | DecodeFailure {
+/**
+ * Decodes a file, or its start, to find out whether it has some format. Invalid bytes become U+FFFD, because the file
+ * may be unrelated. A file that has the format must then be decoded with requireText().
+ */
+export function previewText(bytes: Uint8Array, encoding?: string): string {
+  return decoderFor(bytes, encoding, false).decode(bytes, { stream: true });
+}
+
+type Decoder = InstanceType<typeof TextDecoder>;
+
+/** Node's own TextDecoder is not used, because Node.js 20 misreads windows-1252 from 0x80 to 0x9F, such as the euro sign. */
+function decoderFor(start: Uint8Array, encoding: string | undefined, fatal = true): Decoder {
+  return new TextDecoder(getBOMEncoding(start) ?? encoding ?? 'utf-8', { fatal });
+}
+
+function otherFile(start: Uint8Array): DecodeFailure | null {
+  const other = knownFile(start);
+  return other && { found: other.what, ...(other.remedy !== undefined && { remedy: other.remedy }) };
+}
+
+function decodePiece(decoder: Decoder, bytes: Uint8Array, isLast: boolean): string | DecodeFailure {
+  let text: string;
   try {
-    const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
-    if (encoding !== 'windows-1252') return text;
-    return text.replace(/[\x80-\x9F]/g, (letter) => windows1252[letter.charCodeAt(0) - 0x80] as string);
-  } catch {
-    return encoding === 'utf-8' ? wrongByte(bytes) : { found: `bytes that are not valid ${encoding}` };
+    text = decoder.decode(bytes, { stream: !isLast });
+  } catch (thrown) {
+    if (!(thrown instanceof TypeError)) throw thrown;
+    return {
+      found: `bytes that are not valid ${decoder.encoding.replace(/^utf.*/, (name) => name.toUpperCase())}`,
+      isMisencoded: true,
+    };
   }
+  const zero = text.indexOf('\0');
+  if (zero < 0) return text;
+  const found = 'a NUL byte (binary data, or UTF-16 without a byte order mark)';
+  return { line: text.slice(0, zero).split('\n').length, found, isMisencoded: true };
 }
 
-/** Detects UTF-16 by its byte order mark or the zero byte of an ASCII character. Defaults to UTF-8. */
-function unicodeOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && second !== undefined)) return 'utf-16be';
-  return 'utf-8';
+function decodeError(failure: DecodeFailure, source: TextFile): ThawError {
+  const { line, found, remedy, isMisencoded } = failure;
+  const location = line === undefined ? source.file : `${source.file}:${line}`;
+  const advice = isMisencoded ? encodingRemedy(source) : remedy;
+  const expected = `expected ${source.expected}${advice === undefined ? '' : `: ${advice}`}`;
+  return new ThawError(source.code, `${location}: found ${found}; ${expected}`);
 }
 
-function wrongByte(bytes: Uint8Array): DecodeFailure {
-  const isEnd = (byte: number, next: number | undefined): boolean => byte === 10 || (byte === 13 && next !== 10);
-  let [line, start] = [1, 0];
-  for (const [at, byte] of bytes.entries()) {
-    if (!isEnd(byte, bytes[at + 1])) continue;
-    if (!isUtf8(bytes.subarray(start, at))) break;
-    [line, start] = [line + 1, at + 1];
-  }
-  return { line, found: 'bytes that are not valid UTF-8' };
+/** Advice for a text in another encoding. */
+export function encodingRemedy({ encoding, setting }: Pick<TextFile, 'encoding' | 'setting'>): string {
+  const save = 'save the file as UTF-8';
+  if (setting === undefined) return save;
+  if (encoding !== undefined) return `${save} with a byte order mark, or correct ${setting}, which is ${encoding}`;
+  return `${save}, or set ${setting}, for example to windows-1252 (Western Europe) or windows-1251 (Cyrillic)`;
 }

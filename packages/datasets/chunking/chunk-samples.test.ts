@@ -14,9 +14,10 @@ import { textModality } from '@thaw/tasks/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../../../test/support/fixtures/tiny-job.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
+import { indexDataset } from '../index-dataset.ts';
 import { smallBucket } from '../remote/testing/small-bucket.ts';
 import { assertMessages } from '../testing/assert-messages.ts';
-import { type ChunkingOptions, chunkSamples, type UnchunkedData } from './chunk-samples.ts';
+import { type ChunkingOptions, chunkSamples, readerOf, type UnchunkedData } from './chunk-samples.ts';
 
 async function aFolder(context: TestContext): Promise<string> {
   const folder = await temporaryFolder(context);
@@ -103,6 +104,32 @@ test('tokenization skips unreadable texts with a warning, unless they exceed the
   await assert.rejects(strict(), { code: 'DataInvalid' }, 'the cache of a laxer job is not reused');
   const named = await prepared(folder, { maxBadSamples: 0.9, encoding: 'windows-1252' });
   assert.match(named.plan.warnings?.join() ?? '', /^2 texts are skipped: /);
+});
+
+test('data.encoding is applied once to the texts of a table and to text files', async (context) => {
+  const folder = await temporaryFolder(context);
+  const texts = Array.from({ length: 40 }, (_, i) => `Käfer ${i} `.repeat(20));
+  const firstWordOf = async (form: 'table' | 'files'): Promise<string> => {
+    const encoding = 'latin1';
+    const files =
+      form === 'table' ? [['a.csv', `text\n${texts.join('\n')}`]] : texts.map((text, i) => [`${i}.txt`, text]);
+    await writeFiles(
+      `${folder}/${form}`,
+      Object.fromEntries(files.map(([file, text = '']) => [file, Buffer.from(text, encoding)])),
+    );
+    const data = await indexDataset(
+      {
+        source: `file:${form}`,
+        split: { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 },
+        of: textModality,
+        labels: 'none',
+        encoding,
+      },
+      { baseDirectory: folder, cacheDirectory: `${folder}/cache` },
+    );
+    return String(await readerOf(data, { encoding })('train', 0)).slice(0, 5);
+  };
+  assert.deepEqual([await firstWordOf('table'), await firstWordOf('files')], ['Käfer', 'Käfer']);
 });
 
 test('the warning about skipped texts lists at most three of them', async (context) => {

@@ -21,7 +21,10 @@ import type { Graph } from '@thaw/graph/graph.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { Chunker, Modality, ResolvedSamples, TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
 import { type HeldOutQuestion, questionsMax } from '@thaw/tasks/modalities/texts/held-out-questions.ts';
+import { readOriginalText } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { objectiveOf } from '@thaw/tasks/tasks.ts';
+import { sampleEncoding } from '../extracted-samples.ts';
+import type { Encoding } from '../formats/records/read-text.ts';
 import type { IndexedDataset } from '../index-dataset.ts';
 import { isRefusal, withFaultsAsBadSamples } from '../remote/object-faults.ts';
 import { type CachedChunks, cacheChunks, cutFolder, findCachedChunks } from './chunk-cache.ts';
@@ -60,7 +63,7 @@ export async function chunkSamples(
   if (windowing) return { data: { ...data, manifest: chunkVideos(data.manifest, windowing) }, samples };
   const chunker = await openChunkerFor({ data, samples }, { modality, spec, source });
   if (!chunker) return { data, samples };
-  const read = readerOf(data);
+  const read = readerOf(data, spec.data);
   const { labels } = objectiveOf(spec.task);
   const { manifest } = data;
   const limit = badSampleLimitOf(spec.data);
@@ -113,8 +116,8 @@ export async function openChunkerFor(
     arePairs: data.arePairs,
     mayBucket: true,
     encoding: spec.data.encoding,
-    some: (most) => sampleTrainingSet(data.manifest, readerOf(data), most),
-    all: () => allSamples(data.manifest, readerOf(data)),
+    some: (most) => sampleTrainingSet(data.manifest, readerOf(data, spec.data), most),
+    all: () => allSamples(data.manifest, readerOf(data, spec.data)),
   });
 }
 
@@ -139,13 +142,17 @@ async function sampleTestSet<T>(
 
 type Read = (set: SplitName, row: number) => Promise<Uint8Array>;
 
-export function readerOf({ manifest, root, remote }: IndexedDataset): Read {
+/** Returns a function that reads a sample, and converts a text in `data.encoding` to UTF-8. It throws BadSample. */
+export function readerOf({ manifest, root, remote }: IndexedDataset, { encoding }: Encoding): Read {
   const objects = remote && withFaultsAsBadSamples(remote, manifest);
-  return (set, row) => {
+  return async (set, row) => {
     const { paths, stamps } = manifest.sets[set];
     const sample = sampleFile(manifest, root, { set, index: row });
-    if (objects) return objects.read({ ...sample, path: paths.at(row) as string, stamp: stamps?.at(row) });
-    return readSampleFile(sample);
+    const file = paths.at(row) as string;
+    const bytes = await (objects
+      ? objects.read({ ...sample, path: file, stamp: stamps?.at(row) })
+      : readSampleFile(sample));
+    return sampleEncoding(file, encoding) === undefined ? bytes : Buffer.from(readOriginalText(bytes, encoding));
   };
 }
 

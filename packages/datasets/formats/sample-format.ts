@@ -58,7 +58,7 @@ export interface SampleReadOptions {
   readonly modelClasses?: readonly string[] | undefined;
   /** Whether an existing model takes text pairs. For a new model, this is inferred from the table. */
   readonly hasPairs?: boolean | undefined;
-  /** Encoding of tables that are not Unicode. */
+  /** Encoding of the text files that have no byte order mark. Default: UTF-8. */
   readonly encoding?: string | undefined;
   /** The model's end-of-text token, recognized in addition to the default one. */
   readonly endMark?: string | undefined;

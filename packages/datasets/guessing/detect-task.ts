@@ -30,7 +30,7 @@ import { hasClassFolders } from '../formats/joins/folder-classes.ts';
 import { splitFlags } from '../formats/joins/split-flags.ts';
 import { parquetFileNames } from '../formats/records/parquet-file.ts';
 import { csvFileNames, readRecords, recordFileNames } from '../formats/records/read-records.ts';
-import { headOf } from '../formats/records/read-text.ts';
+import { headText } from '../formats/records/read-text.ts';
 import { splitFilesAt } from '../formats/records/split-files.ts';
 import type { FoundData, SampleFormat } from '../formats/sample-format.ts';
 import { structureIn } from '../formats/shared/cell-values.ts';
@@ -219,12 +219,12 @@ async function taskOfDataFiles(
     return isUnrelated ? null : found;
   }
   const tagged = hasMedia ? undefined : mainTable(await splitFilesAt(dataPath, entityFileNames));
-  return tagged && beginsWithTags(String(await headOf(tagged.file))) ? { task: 'tokenClassification' } : null;
+  return tagged && beginsWithTags(await headText(tagged.file)) ? { task: 'tokenClassification' } : null;
 }
 
 async function taskOfFile(dataPath: DataPath, hints: TableHints): Promise<DetectedTask> {
   const { location, field } = dataPath;
-  const head = parquetFileNames.test(location) ? '' : String(await headOf(location));
+  const head = parquetFileNames.test(location) ? '' : await headText(location);
   if (beginsWithTags(head)) return { task: 'tokenClassification' };
   const hasRecords = recordFileNames.some((names) => names.test(location));
   if (!hasRecords && !/\.(xml|ya?ml)$/i.test(location)) {

@@ -3,7 +3,7 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isSampleFile } from '../formats/data-path.ts';
 import { anyMedia, DatasetFiles } from '../formats/joins/dataset-files.ts';
-import { headOf } from '../formats/records/read-text.ts';
+import { headText } from '../formats/records/read-text.ts';
 import { linesOf } from '../formats/records/text-lines.ts';
 import { firstRows } from '../formats/tables/table-rows.ts';
 
@@ -14,7 +14,7 @@ const wordsMax = 5;
 
 /** Throws DataInvalid if most lines name an image or a video. */
 export async function rejectFileList(file: string): Promise<void> {
-  const lines = firstRows(linesOf(String(await headOf(file))), inspectedLinesMax);
+  const lines = firstRows(linesOf(await headText(file)), inspectedLinesMax);
   const dataset = DatasetFiles.near(file);
   const entries = lines.filter(({ content }) => isEntry(content, dataset));
   const [first] = entries;

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { isBucketAddress } from '@thaw/common/data/bucket-address.ts';
 import { BadSample } from '@thaw/common/errors/bad-sample.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { previewText } from '@thaw/common/text/decode-text.ts';
 import { kindOf, readFile } from '@thaw/datasets/storage/mounts.ts';
 import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
 import { joinQuestion } from '@thaw/tasks/modalities/texts/question-text.ts';
@@ -70,7 +71,7 @@ async function questionsInTables(
 /** Throws DataInvalid for a plain text file, which contains no question. */
 async function requireTable(location: string, name: string): Promise<void> {
   if (tableExtensions.has(path.extname(location).toLowerCase())) return;
-  const mayBeJson = await readFile(location).then((text) => /^\s*[[{]/.test(String(text)), () => true); // biome-ignore format: one question
+  const mayBeJson = await readFile(location).then((text) => /^\s*[[{]/.test(previewText(text)), () => true); // biome-ignore format: one question
   if (mayBeJson) return;
   const expected = 'expected --question "…", or a file of questions with their contexts';
   throw new ThawError('DataInvalid', `${name}: found a text without a question; ${expected}`);

@@ -48,7 +48,7 @@ async function textPrintsOf(samples: readonly ListedPiece[]): Promise<Uint32Arra
   const texts = samples.map(({ file, piece }) => ({ file, ...piece }));
   const readRemote: ReadRemoteText = ({ file, offset, bytes = 0 }) =>
     offset === undefined ? storageOf(file).read(file) : storageOf(file).withRanges(file, (read) => read(offset, bytes));
-  return (await readTextPrints(texts, texts.some(({ file }) => isMountedPath(file)) ? readRemote : undefined)).prints;
+  return (await readTextPrints(texts, texts.some(({ file }) => isMountedPath(file)) ? { readRemote } : {})).prints;
 }
 
 /** Reads the job's group column by sample ID. Another dataset need not have that column. */

@@ -128,10 +128,10 @@ function isWithoutZeros(text: string | DecodeFailure | null, body: Uint8Array): 
   return text !== null && typeof text !== 'string' && /^(an image|a video)$/.test(text.found) && !body.includes(0);
 }
 
-/** Returns the declared charset, or undefined for UTF-8 and UTF-16, which are detected automatically. */
+/** Returns the declared charset, or undefined for UTF-8, which is the default. */
 function encodingOf(contentType: string): string | undefined {
   const encoding = /;\s*charset="?([^\s";]+)/i.exec(contentType)?.[1];
-  if (encoding === undefined || /^utf-?(8|16)/i.test(encoding)) return undefined;
+  if (encoding === undefined || /^utf-?8/i.test(encoding)) return undefined;
   if (isEncoding(encoding)) return encoding;
   throw new AmbiguousBody(`the unknown encoding ${encoding}`);
 }

@@ -105,7 +105,9 @@ export const dataSchema = z
     encoding: z
       .string()
       .optional()
-      .describe('Character encoding of CSV files that are neither UTF-8 nor UTF-16, such as windows-1252.'),
+      .describe(
+        'Character encoding of the text files of the dataset, such as windows-1252. A byte order mark or an XML declaration takes precedence, and YAML files are always Unicode. Default: UTF-8.',
+      ),
     ignore: z
       .array(z.string().min(1))
       .max(256)

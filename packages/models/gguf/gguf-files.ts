@@ -10,6 +10,7 @@ import type { TextSettings } from '@thaw/tasks/modalities/texts/text-settings.ts
 import { doing, type ExportableModel } from '../exportable-model.ts';
 import { transformerFamilies } from '../families.ts';
 import { writePieces } from '../large-fields.ts';
+import { modelText } from '../sources/model-file.ts';
 import { exportedConfig } from '../transformers/exported-config.ts';
 import type { TextFacts } from '../transformers/family.ts';
 import { ggufChunks } from './gguf-file.ts';
@@ -27,7 +28,7 @@ export function ggufProblem(model: Model): string | null {
   const form = layoutOf(model);
   if (typeof form === 'string') return form;
   const { tokenizer: files } = model;
-  return files ? vocabularyProblem(JSON.parse(readFileSync(files.tokenizer, 'utf8'))) : null;
+  return files ? vocabularyProblem(JSON.parse(modelText(readFileSync(files.tokenizer), files.tokenizer))) : null;
 }
 
 function layoutOf({ graph, transformersConfig: source }: Model): { facts: TextFacts; layout: GgufLayout } | string {

@@ -7,6 +7,7 @@ import { openTemplate, portableTemplate, specialTokenOf } from '@thaw/tasks/moda
 import { promptTurns } from '@thaw/tasks/modalities/texts/conversation.ts';
 import { type ChatSettings, stopTokensOf } from '@thaw/tasks/modalities/texts/text-settings.ts';
 import { openTokenizer } from '@thaw/tasks/modalities/texts/tokenize.ts';
+import { modelText } from '../sources/model-file.ts';
 import type { GgufSettings } from './gguf-file.ts';
 import { isSentencePiece, metaspace, type TokenizerJson, tokenNames, vocabularySettings } from './gguf-vocabulary.ts';
 import type { ModelfileFacts } from './modelfile.ts';
@@ -21,8 +22,8 @@ export async function ggufTokenizer(
   rows: number,
   chat: ChatSettings | undefined,
 ): Promise<GgufTokenizer> {
-  const json = JSON.parse(await readFile(files.tokenizer, 'utf8')) as TokenizerJson;
-  const config = JSON.parse(await readFile(files.config, 'utf8'));
+  const json = JSON.parse(modelText(await readFile(files.tokenizer), files.tokenizer)) as TokenizerJson;
+  const config = JSON.parse(modelText(await readFile(files.config), files.config));
   const { encode, encodePart, end } = await openTokenizer(files);
   const names = tokenNames(json, rows);
   const idOf = (name: string): number | undefined => (names.includes(name) ? names.indexOf(name) : undefined);

@@ -6,7 +6,7 @@ import { crc32 } from 'node:zlib';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import yauzl from 'yauzl';
 import { invalid } from '../model-invalid.ts';
-import { parseModelJson } from '../sources/model-file.ts';
+import { modelText, parseModelJson } from '../sources/model-file.ts';
 import { type Bytes, bytesInMemory, type OpenFile } from './keras-bytes.ts';
 
 const entriesMax = 1000;
@@ -33,7 +33,7 @@ export async function openKerasArchive(file: OpenFile, what: string): Promise<Ke
   const text = async (name: string): Promise<unknown> => {
     const entry = entryOf(entries, name, what);
     if (entry.uncompressedSize > textBytesMax) throw tooLarge(what, entry, textBytesMax);
-    return parseModelJson(Buffer.from(await unpacked(zip, entry, what)).toString('utf8'), `${what}: ${name}`);
+    return parseModelJson(modelText(await unpacked(zip, entry, what), `${what}: ${name}`), `${what}: ${name}`);
   };
   const config = await text('config.json');
   const metadata = await text('metadata.json');

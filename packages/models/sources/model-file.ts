@@ -4,6 +4,7 @@
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { requireText } from '@thaw/common/text/decode-text.ts';
 import type { z } from 'zod';
 import { invalid } from '../model-invalid.ts';
 
@@ -30,7 +31,17 @@ export async function readModelFile(file: string, what: string, bytesMax = fileB
 }
 
 export async function readModelJson(file: string): Promise<unknown> {
-  return parseModelJson((await readModelFile(file, file, textBytesMax)).toString('utf8'), file);
+  return parseModelJson(await readModelText(file, file), file);
+}
+
+/** Reads a text file; `what` names it in errors. Throws SourceNotFound or ModelInvalid. */
+export async function readModelText(file: string, what: string): Promise<string> {
+  return modelText(await readModelFile(file, what, textBytesMax), what);
+}
+
+/** Decodes a text file of a model. Throws ModelInvalid. */
+export function modelText(bytes: Uint8Array, file: string): string {
+  return requireText(bytes, { file, code: 'ModelInvalid', expected: 'a text file of the model' });
 }
 
 /** Parses JSON whose nesting is limited, so that later readers can be recursive. Throws ModelInvalid. */

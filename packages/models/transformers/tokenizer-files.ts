@@ -6,7 +6,7 @@ import path from 'node:path';
 import { makeFolder, writeFileAtomic } from '@thaw/common/system/write-file.ts';
 import { sourcesFolder } from '@thaw/fetching/fetch-file.ts';
 import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
-import { readModelFile, readModelJson } from '../sources/model-file.ts';
+import { readModelJson, readModelText } from '../sources/model-file.ts';
 import { type FetchFile, missing, type TransformerOptions } from './model-files.ts';
 import { wordPieceTokenizer } from './word-piece-tokenizer.ts';
 
@@ -45,7 +45,7 @@ export async function tokenizerFiles<File extends { readonly file: string }>(
   }
   const vocabulary = cacheDirectory === undefined ? null : await fetch('vocab.txt');
   if (!vocabulary || cacheDirectory === undefined) throw missing(what, 'tokenizer.json');
-  const text = (await readModelFile(vocabulary.file, `${what}: vocab.txt`)).toString('utf8');
+  const text = await readModelText(vocabulary.file, `${what}: vocab.txt`);
   const generated = JSON.stringify(wordPieceTokenizer(text, await readModelJson(config.file), `${what}: vocab.txt`));
   const file = await cachedFile(cacheDirectory, 'tokenizer.json', generated);
   return { tokenizer: { tokenizer: file, config: config.file }, files: [vocabulary, config] };
@@ -82,7 +82,7 @@ async function withChatTemplate<File extends { readonly file: string }>(
       ? await fetch(templateName)
       : null;
   if (!template || cacheDirectory === undefined) return config;
-  const text = (await readModelFile(template.file, templateName)).toString('utf8');
+  const text = await readModelText(template.file, templateName);
   // Jinja ignores one trailing newline.
   if ([text, text.replace(/\n$/, '')].some((same) => same === settings.chat_template)) return config;
   const mergedConfig = JSON.stringify({ ...settings, chat_template: text });

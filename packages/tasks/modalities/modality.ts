@@ -134,7 +134,7 @@ export interface Modality<K extends ModalityTypes = ModalityTypes> extends Sampl
    * Opens a reader that only detects unreadable samples. It decodes at the smallest size and needs no model. `encoding`
    * is `spec.data.encoding`. Absent if the model's settings decide which samples can be read.
    */
-  openCheck?(known?: Pick<ChunkerOptions, 'encoding' | 'arePairs'>): Promise<SampleCheck>;
+  openCheck?(known?: Pick<ChunkerOptions, 'arePairs'>): Promise<SampleCheck>;
   /** Returns warnings about a split, based on some of its samples. `settings` are the job's. */
   warnings(set: string, samples: readonly UnreadSample[], settings?: K['settings']): Promise<string[]>;
   /**
@@ -322,6 +322,7 @@ export interface ChunkerOptions<Settings = object, Input = object> {
   readonly mayBucket?: boolean | undefined;
   /** Set if each sample is a text pair. */
   readonly arePairs?: true | undefined;
+  /** The encoding from which the samples were converted to UTF-8. It is part of the chunker's key. */
   readonly encoding?: string | undefined;
   /** Language modeling only: set if no EOS token ends a document, and document separators are ordinary text. */
   readonly omitsEos?: boolean | undefined;

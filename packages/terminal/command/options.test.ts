@@ -53,7 +53,7 @@ test('reading a job file fails for a folder, a missing file or a non-UTF-8 encod
   assert.equal(await read('job.yaml'), 'kind: é');
   await assert.rejects(read('.'), { code: 'SourceNotFound', message: /a folder; .*thaw init FOLDER/ });
   await assert.rejects(read('jobs.yaml'), { code: 'SourceNotFound', message: /no such file.*job\.yaml/ });
-  await assert.rejects(read('latin.yaml'), { code: 'JobInvalid', message: /latin\.yaml:2: found .*saved as UTF-8/ });
+  await assert.rejects(read('latin.yaml'), { code: 'JobInvalid', message: /latin\.yaml: found .*UTF-8/ });
 });
 
 test("CORS origins are normalized to the browser's form, and invalid origins are rejected", () => {
@@ -75,7 +75,7 @@ test("CORS origins are normalized to the browser's form, and invalid origins are
 
 test('an archive passed as a job file is rejected with a hint to extract it', async (context) => {
   const folder = await folderWith(context, { 'job.zip': 'PK\x03\x04' });
-  const message = /job\.zip: .*ZIP.*UTF-8; extract/;
+  const message = /job\.zip: .*ZIP.*extract/;
   await assert.rejects(readJobText(path.join(folder, 'job.zip')), { code: 'JobInvalid', message });
 });
 

@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { decodeText } from '@thaw/common/text/decode-text.ts';
+import { requireText } from '@thaw/common/text/decode-text.ts';
 import { epochsField } from '@thaw/job/set-fields.ts';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { suggestSimilarFile } from './similar-file.ts';
@@ -73,21 +73,14 @@ export function fieldOverrides({ set, epochs, gpus }: FieldOptions): readonly st
   ];
 }
 
-/** Reads the job file. Throws SourceNotFound. */
+/** Reads the job file. Throws SourceNotFound or JobInvalid. */
 export async function readJobText(file: string): Promise<string> {
   const bytes = await readFile(file).catch(async (cause: NodeJS.ErrnoException) => {
     const found = { ENOENT: 'no such file', EISDIR: 'found a folder' }[cause.code ?? ''] ?? cause.message;
     const remedy = cause.code === 'EISDIR' ? ': `thaw init FOLDER` creates one' : await suggestSimilarFile(file);
     throw new ThawError('SourceNotFound', `${file}: ${found}; expected a job file (YAML)${remedy}`, { cause });
   });
-  const text = decodeText(bytes);
-  if (typeof text === 'string') return text;
-  const location = text.line === undefined ? file : `${file}:${text.line}`;
-  const remedy = text.remedy === undefined ? '' : `; ${text.remedy}`;
-  throw new ThawError(
-    'JobInvalid',
-    `${location}: found ${text.found}; expected a job file (YAML) saved as UTF-8${remedy}`,
-  );
+  return requireText(bytes, { file, code: 'JobInvalid', expected: 'a job file (YAML)' });
 }
 
 const addressForm = /^(\[[0-9a-f:.]+\]|[^:[\]/@\s]+)(?::(\d{1,5}))?$/i;

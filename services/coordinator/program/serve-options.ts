@@ -9,6 +9,7 @@ import { requireSafeListening } from '@thaw/common/environment/listening.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { escapesFolder } from '@thaw/common/system/leads-out.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
+import { requireText } from '@thaw/common/text/decode-text.ts';
 import type { JobText } from '@thaw/results/output-folder/saved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
 import { ulid } from 'ulid';
@@ -89,11 +90,11 @@ async function readJobFile(
   sources: string | null,
   set?: readonly string[],
 ): Promise<JobText> {
-  const jobText = await readFile(jobFile, 'utf8').catch((cause: unknown) => {
+  const bytes = await readFile(jobFile).catch((cause: unknown) => {
     throw new ThawError('SourceNotFound', `cannot read the job file ${jobFile}: ${cause}`, { cause });
   });
   return {
-    jobText,
+    jobText: requireText(bytes, { file: jobFile, code: 'JobInvalid', expected: 'a job file (YAML)' }),
     fileName: displayPath(jobFile, nodeProcess.cwd()),
     baseDir: sources ?? path.dirname(jobFile),
     ...(set && { set }),

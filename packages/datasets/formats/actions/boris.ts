@@ -2,7 +2,7 @@
 // observation's offset and run continuously across the videos of an observation.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { headOf } from '../records/read-text.ts';
+import { headText } from '../records/read-text.ts';
 import { lastSecond, secondsFrom } from '../shared/times.ts';
 import { readRows } from '../tables/csv-rows.ts';
 import type { CsvRows, Row } from '../tables/table-rows.ts';
@@ -33,7 +33,7 @@ export const boris = segmentFormat('a BORIS export', async (source) => {
 
 /** Throws DataInvalid for BORIS's other export, whose header may follow a description of the observation. */
 async function rejectTabularEvents(file: string): Promise<void> {
-  for (const line of String(await headOf(file)).split('\n')) {
+  for (const line of (await headText(file)).split('\n')) {
     const names = line.split(/[,;\t]/).map((name) => name.replaceAll('"', '').trim());
     const hasStatus = names.includes('Behavior type') || names.includes('Status');
     if (

@@ -76,7 +76,7 @@ async function extraAnnotations({ skeletons = [], images }: ListedImages): Promi
 
 /** Whether a file represents its whole folder. Users often pass the file that other training tools expect. */
 function representsFolder(file: string): boolean {
-  return /\.(ya?ml|txt|names)$/.test(file);
+  return /\.(ya?ml|txt|names)$/i.test(file);
 }
 
 async function sourceAt(
@@ -89,7 +89,7 @@ async function sourceAt(
   const options = { ...given, field, wanted } as const;
   if (isFile && !representsFolder(location))
     return { ...options, root: path.dirname(location), only: path.basename(location), files: [], images: [] };
-  const isNamed = isFile && /\.ya?ml$/.test(location);
+  const isNamed = isFile && /\.ya?ml$/i.test(location);
   const folder = isNamed ? await dataFolder(dataPath) : isFile ? dataPath.above : dataPath;
   const files = [...(await folder.listing()).files];
   const images = files.filter((file) => isSampleFile(of, file));

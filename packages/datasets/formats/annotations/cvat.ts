@@ -7,6 +7,7 @@ import { escaped } from '@thaw/common/text/escaped.ts';
 import { parseXml, type XmlElement } from '@thaw/common/text/xml.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
 import { type LabelWriter, labelOf } from '../label-writer.ts';
+import { headText } from '../records/read-text.ts';
 import { FileFinder } from '../shared/find-file.ts';
 import { splitNamed } from '../shared/split-names.ts';
 import { annotationFormat } from './annotation-format.ts';
@@ -126,7 +127,8 @@ async function openCvatFiles(source: AnnotationSource): Promise<CvatFile[]> {
   for (const name of candidateFiles(source)) {
     const location = path.join(source.root, name);
     // The folder may also contain XML from other programs, in any encoding. Shapes are parsed image by image, later.
-    const document = parseXml(await readXml(location).catch(() => ''), 2);
+    if (!/<annotations[\s>]/.test(await headText(location, source).catch(() => ''))) continue;
+    const document = parseXml(await readXml(location, source), 2);
     const root = document.children.find(({ tag }) => tag === 'annotations');
     if (!root || !knownElements.includes(root.children[0]?.tag ?? '')) continue;
     opened.push({ location, root, images: root.children.filter(({ tag, isClosed }) => tag === 'image' && isClosed) });

@@ -58,10 +58,10 @@ export const labelme = annotationFormat('LabelMe', [labelmeWriter], async (sourc
   const { root, files, images } = source;
   const found = pairFiles(
     images,
-    files.filter((file) => file.endsWith('.json')),
+    files.filter((file) => /\.json$/i.test(file)),
   );
   const first = found.labelled[0]?.labels ?? found.lost[0];
-  if (first === undefined || !(await openJson(path.join(root, first))).fields().has('shapes')) return null;
+  if (first === undefined || !(await openJson(path.join(root, first), source)).fields().has('shapes')) return null;
   const { pairs, others } = await pairByImagePath(found, source);
   skipFiles(others, source, { name: 'duplicate label files', remedy: 'the image already has another label file' });
   return imageList(source, { pairs, read: (file) => objectsIn(file, source) });
@@ -89,14 +89,14 @@ function accountForFlags(flags: unknown, file: string, ledger: InputLedger): voi
  */
 async function pairByImagePath(
   pairs: Pairs,
-  { root }: AnnotationSource,
+  { root, encoding }: AnnotationSource,
 ): Promise<{ readonly pairs: Pairs; readonly others: string[] }> {
   const finder = new FileFinder({ folders: [root], others: pairs.images.map((file) => path.join(root, file)) });
   const images = new Set(pairs.images);
   const pairedImages = new Set(pairs.labelled.map(({ image }) => image));
   const labelled = [...pairs.labelled];
   const [lost, others]: [string[], string[]] = [[], []];
-  const read = async (file: string) => ({ file, json: await openJson(path.join(root, file)) });
+  const read = async (file: string) => ({ file, json: await openJson(path.join(root, file), { encoding }) });
   for await (const { file, json } of pMapIterable(pairs.lost, read, { concurrency: filesAtOnce })) {
     const fields = json.fields();
     if (!fields.has('shapes')) continue;
@@ -116,8 +116,8 @@ function fieldOf(json: JsonScanner, key: string): unknown {
   return start === undefined || end === undefined ? undefined : json.parse(start, end, key);
 }
 
-async function objectsIn(file: string, { ledger }: AnnotationSource): Promise<ListedObjects> {
-  const json = await openJson(file);
+async function objectsIn(file: string, { ledger, encoding }: AnnotationSource): Promise<ListedObjects> {
+  const json = await openJson(file, { encoding });
   ledger.useFields(json.preview(), fileFields, file);
   accountForFlags(fieldOf(json, 'flags'), file, ledger);
   const [width, height] = [Number(fieldOf(json, 'imageWidth')), Number(fieldOf(json, 'imageHeight'))];

@@ -11,8 +11,13 @@ test('an XML annotation file is decoded with the encoding given in its XML decla
   };
   const head = '<?xml version="1.0" encoding="ISO-8859-1"?>';
   assert.equal(await read(`${head}<b>Käfer</b>`), `${head}<b>Käfer</b>`);
+  for (const name of ['ANSI', 'utf-16']) {
+    const text = `<?xml version="1.0" encoding="${name}"?><b>cat</b>`;
+    assert.equal(await read(text), text);
+  }
   for (const [text, found] of [
-    ['<a>\nKäfer</a>', 'a.xml:2: .*UTF-8'],
+    ['<?xml version="1.0" encoding="ANSI"?><a>Käfer</a>', 'a.xml: .*UTF-8'],
+    ['<a>\nKäfer</a>', 'a.xml: .*UTF-8'],
     ['\x1f\x8b\b\0', 'a.xml: .*gzip'],
   ] as const)
     await assert.rejects(read(text), { message: new RegExp(`^${root}/${found}.*XML`) });

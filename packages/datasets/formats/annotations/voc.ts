@@ -13,9 +13,9 @@ import { withoutExtension } from '../shared/path-parts.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { cvatAttributes } from './coco/coco-fields.ts';
 import { imageList } from './image-list.ts';
-import type { AnnotationSource, ListedObject, ListedObjects } from './listed-image.ts';
+import { type AnnotationSource, type ListedObject, type ListedObjects, openedMax } from './listed-image.ts';
 import { rotatedBoxBounds } from './object-bounds.ts';
-import { pairFiles } from './pair-files.ts';
+import { type Pairs, pairFiles } from './pair-files.ts';
 import { readXml, requireClosed } from './read-xml.ts';
 import { readImageSets } from './splits/image-sets.ts';
 
@@ -60,22 +60,29 @@ function annotationOf(sample: SuggestedSample): string {
 }
 
 export const voc = annotationFormat('Pascal VOC', [vocWriter], async (source) => {
-  const { root, files } = source;
+  const { files } = source;
   const images = source.images.filter((file) => !drawnFolder.test(file));
   const pairs = pairFiles(
     images,
     files.filter((file) => /\.xml$/i.test(file)),
   );
-  const first = pairs.labelled[0]?.labels ?? pairs.lost[0];
-  if (first === undefined) return null;
-  if (findElements(parseXml(await readXml(path.join(root, first))), 'annotation').length === 0) return null;
+  if (!(await areVocFiles(pairs, source))) return null;
   return imageList(source, {
     pairs,
-    read: async (file) => objectsIn(parseXml(await readXml(file)), file, source),
+    read: async (file) => objectsIn(parseXml(await readXml(file, source)), file, source),
     ...(await readImageSets(source, { images })),
     whyEmpty: 'expected objects with bounding boxes; Label Studio omits polygons from VOC exports, so export as COCO',
   });
 });
+
+/** The first file that is not empty decides. Empty files count if they are paired with images. */
+async function areVocFiles({ labelled, lost }: Pairs, source: AnnotationSource): Promise<boolean> {
+  for (const file of [...labelled.map(({ labels }) => labels), ...lost].slice(0, openedMax)) {
+    const text = await readXml(path.join(source.root, file), source);
+    if (text.trim() !== '') return findElements(parseXml(text), 'annotation').length > 0;
+  }
+  return labelled.length > 0;
+}
 
 const fileFields = {
   used: ['object', 'size', 'imagesize'],
@@ -125,6 +132,7 @@ function objectsIn(document: XmlElement, file: string, { ledger }: AnnotationSou
   if (root) ledger.useFields(fieldsOf(root), fileFields, file);
   else if (document.children.length > 0 || document.text !== '')
     throw new ThawError('DataInvalid', `${file}: found no complete <annotation> element; expected Pascal VOC XML`);
+  else ledger.skip({ kind: 'annotation', name: 'empty', location: file, remedy: 'its image counts as background' });
   const size = sizeIn(findElement(document, 'size') ?? findElement(document, 'imagesize'));
   const first = firstPixel(document);
   const objects = findElements(document, 'object').flatMap((element, i) => {

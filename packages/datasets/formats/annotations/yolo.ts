@@ -5,11 +5,14 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/labels/affine.ts';
 import type { Keypoint } from '@thaw/common/labels/label.ts';
+import { previewText } from '@thaw/common/text/decode-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { pMapIterable } from 'p-map';
 import { stringify } from 'yaml';
 import { readFile } from '../../storage/mounts.ts';
 import { type LabelWriter, labelOf } from '../label-writer.ts';
+import { textOf } from '../records/read-text.ts';
 import { withoutExtension } from '../shared/path-parts.ts';
 import { annotationFormat } from './annotation-format.ts';
 import { type ClassList, findClassList, isClassList } from './classes/class-list.ts';
@@ -55,14 +58,14 @@ export const yolo = annotationFormat('YOLO', [yoloWriter], async (source) => {
   const { root, files, images, field, ledger } = source;
   const pairs = pairFiles(
     images,
-    files.filter((file) => file.endsWith('.txt') && !isClassList(file)),
+    files.filter((file) => /\.txt$/i.test(file) && !isClassList(file)),
   );
-  const lost = await filesWithObjects(root, pairs.lost);
+  const lost = await filesWithObjects(source, pairs.lost);
   const [first = lost[0]] = pairs.labelled.map(({ labels }) => labels);
   const classes = first === undefined ? null : await findClassList(source);
   const texts = pairs.labelled.slice(0, openedMax).map(({ labels }) => labels);
-  const hasObjects = lost.length > 0 || (await filesWithObjects(root, texts)).length > 0;
-  if (first === undefined || (!hasObjects && !(classes && (await areEmpty(root, texts))))) return null;
+  const hasObjects = lost.length > 0 || (await filesWithObjects(source, texts)).length > 0;
+  if (first === undefined || (!hasObjects && !(classes && (await areEmpty(source, texts))))) return null;
   if (!classes) {
     const found = `found YOLO label files, such as ${first}, but no class names`;
     throw new ThawError(
@@ -73,16 +76,16 @@ export const yolo = annotationFormat('YOLO', [yoloWriter], async (source) => {
   const splitPaths = await splitPathsOf(classes, source);
   const sets = await readImageSets(source, { images, splitPaths });
   ledger.useFile(classes.file);
-  if (/\.ya?ml$/.test(classes.file)) await accountForYaml(classes.file, sets.splitFiles, ledger);
+  if (/\.ya?ml$/i.test(classes.file)) await accountForYaml(classes.file, sets.splitFiles, ledger);
   if (haveSplits(splitPaths)) ledger.describe({ splits: path.basename(classes.file) });
-  const firstLines = (await Promise.all(texts.map((file) => textOf(path.join(root, file))))).join('\n').split('\n');
+  const firstLines = (await Promise.all(texts.map((file) => previewOf(file, source)))).join('\n').split('\n');
   const isPose = firstLines.some((line) => hasKeypointsAfterBox(line.trim().split(/\s+/).slice(1).map(Number), false));
   const folders = new Set(pairs.labelled.map(({ image }) => path.posix.dirname(image)));
   return imageList(source, {
     pairs: { ...pairs, lost },
     read: async (file, size) => ({
       kind: 'objects',
-      objects: objectsIn(await textOf(file), { file, classes, size, source, isPose }),
+      objects: objectsIn(await textOf(file, source, 'YOLO labels'), { file, classes, size, source, isPose }),
     }),
     setOf: sets.setOf,
     splitFiles: sets.splitFiles,
@@ -100,26 +103,26 @@ export const yolo = annotationFormat('YOLO', [yoloWriter], async (source) => {
  */
 async function splitPathsOf({ file }: ClassList, { root, named }: AnnotationSource): Promise<SplitPath[]> {
   const isOwn = file === named || file.startsWith(root + path.sep);
-  return isOwn && /\.ya?ml$/.test(file) ? splitPathsIn(file, root) : [];
+  return isOwn && /\.ya?ml$/i.test(file) ? splitPathsIn(file, root) : [];
 }
 
 /** Returns the text files that contain objects. Other text files, such as a README, may be among the labels. */
-async function filesWithObjects(root: string, files: readonly string[]): Promise<string[]> {
+async function filesWithObjects(source: AnnotationSource, files: readonly string[]): Promise<string[]> {
   const found: string[] = [];
-  const read = async (file: string) => ({ file, text: await textOf(path.join(root, file)) });
+  const read = async (file: string) => ({ file, text: await previewOf(file, source) });
   for await (const { file, text } of pMapIterable(files, read, { concurrency: filesAtOnce }))
     if (/^\s*\d+(\.0+)?([ \t]+[-+.\de]+){4,}\s*$/im.test(text)) found.push(file);
   return found;
 }
 
-async function areEmpty(root: string, files: readonly string[]): Promise<boolean> {
-  const texts = await Promise.all(files.map((file) => textOf(path.join(root, file))));
+async function areEmpty(source: AnnotationSource, files: readonly string[]): Promise<boolean> {
+  const texts = await Promise.all(files.map((file) => previewOf(file, source)));
   return texts.every((text) => text.trim() === '');
 }
 
-/** Reads a label file. It contains only numbers, so the encoding does not matter. */
-async function textOf(file: string): Promise<string> {
-  return (await readFile(file)).toString('latin1');
+/** Reads a file below the root that may or may not be a label file. */
+async function previewOf(file: string, { root, encoding }: AnnotationSource): Promise<string> {
+  return normalizeNewlines(previewText(await readFile(path.join(root, file)), encoding));
 }
 
 interface ImageContext {

@@ -2,11 +2,12 @@
 // only if it has a different name for every code.
 
 import path from 'node:path';
-import { decodeText } from '@thaw/common/text/decode-text.ts';
+import { previewText, requireText } from '@thaw/common/text/decode-text.ts';
 import { isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { SampleList } from '../../sample-list.ts';
 import { readFile, storageOf } from '../../storage/mounts.ts';
 import type { InputLedger } from '../accounting/input-ledger.ts';
+import { datasetFile, type Encoding } from '../records/read-text.ts';
 import { structureIn } from '../shared/cell-values.ts';
 import { wordsOf } from '../shared/split-names.ts';
 import { separatedRows } from '../tables/separated-rows.ts';
@@ -19,7 +20,7 @@ type ClassNames = ReadonlyMap<string, string>;
 const listName = /(class|label|categor|vocab|action|names)[^/]*\.(txt|csv|tsv|json)$/i;
 const [listsMax, listBytesMax] = [50, 2 ** 20];
 
-export interface ClassListSource {
+export interface ClassListSource extends Encoding {
   readonly dataset: DatasetFiles;
   readonly ledger: InputLedger;
   /** Name of the label column, which selects among several lists: verb_class selects verb_classes.csv. */
@@ -47,7 +48,7 @@ export async function nameClasses(samples: SampleList, source: ClassListSource):
   );
   const fitting: FittingList[] = [];
   for (const file of candidates.slice(0, listsMax)) {
-    const list = await readClassNames(path.join(root, file), labels);
+    const list = await readClassNames(path.join(root, file), labels, source);
     const names = namesFor(labels, list);
     const score = wordsOf(column).filter((word) => path.basename(file).toLowerCase().includes(word)).length;
     if (names?.some((name) => modelClasses?.includes(name) ?? true)) fitting.push({ file, list, names, score });
@@ -77,9 +78,16 @@ export function withoutBrackets(label: string): string {
   return label.replace(/[[\]]/g, '');
 }
 
-async function readClassNames(file: string, labels: readonly string[]): Promise<ClassNames> {
-  const text = (await storageOf(file).stat(file)).bytes > listBytesMax ? '' : decodeText(await readFile(file));
-  if (typeof text !== 'string') return new Map();
+/** A file that does not fit the labels may be anything, so only a fitting one has to be valid text. */
+async function readClassNames(file: string, labels: readonly string[], source: Encoding): Promise<ClassNames> {
+  if ((await storageOf(file).stat(file)).bytes > listBytesMax) return new Map();
+  const bytes = await readFile(file);
+  const preview = classNamesIn(previewText(bytes, source.encoding), file, labels);
+  if (!labels.every((label) => preview.has(label)) && !namesFor(labels, preview)) return new Map();
+  return classNamesIn(requireText(bytes, datasetFile(file, source, 'class names')), file, labels);
+}
+
+function classNamesIn(text: string, file: string, labels: readonly string[]): ClassNames {
   const pairs = /\.json$/i.test(file) ? jsonPairs(structureIn(text)) : linePairs(text.replace(/\r\n?/g, '\n'));
   // A code has a digit, and may come before or after its name.
   const isCode = (cell = ''): boolean => /^[a-z]?\d+$/i.test(cell);

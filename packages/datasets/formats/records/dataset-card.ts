@@ -3,10 +3,12 @@
 
 import path from 'node:path';
 import { groupBy } from '@thaw/common/data/group-by.ts';
+import { previewText } from '@thaw/common/text/decode-text.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import { parseDocument } from 'yaml';
 import { nullIfMissing, readFile } from '../../storage/mounts.ts';
 import { structureIn } from '../shared/cell-values.ts';
+import { yamlText } from './read-text.ts';
 
 /** The names of a field's classes by index, or those of its nested fields. */
 export type ClassNames = readonly string[] | ReadonlyMap<string, ClassNames>;
@@ -24,10 +26,11 @@ const foldersMax = 4;
 export async function findDatasetCard(location: string): Promise<DatasetCard | null> {
   for (let [folder, level] = [location, 0]; level <= foldersMax; [folder, level] = [path.dirname(folder), level + 1]) {
     const file = path.join(folder, 'README.md');
-    const text = await readFile(file).then(String, nullIfMissing);
-    if (text === null) continue;
-    const columns = columnsIn(frontMatter(text), path.relative(folder, location));
-    return columns.size > 0 ? { file, columns } : null;
+    const bytes = await readFile(file).catch(nullIfMissing);
+    if (bytes === null) continue;
+    const columnsOf = (text: string) => columnsIn(frontMatter(text), path.relative(folder, location));
+    if (columnsOf(previewText(bytes)).size === 0) return null;
+    return { file, columns: columnsOf(yamlText(bytes, file)) };
   }
   return null;
 }
@@ -44,7 +47,7 @@ export function withClassNames(value: unknown, names: ClassNames | undefined): u
 
 /** A card with invalid YAML counts as having none. The failsafe schema keeps names such as `no` and `1.0` as text. */
 function frontMatter(text: string): Fields {
-  const [, yaml = ''] = /^\uFEFF?\s*---\r?\n(.*?)\r?\n---/s.exec(text) ?? [];
+  const [, yaml = ''] = /^\s*---\r?\n(.*?)\r?\n---/s.exec(text) ?? [];
   try {
     const document = parseDocument(yaml, { schema: 'failsafe' });
     return document.errors.length === 0 ? Object(document.toJS()) : {};

@@ -10,7 +10,7 @@ test('a non-UTF-8 file is rejected unless the job sets its encoding', async (con
   const file = `${folder}/a.txt`;
   await writeFiles(folder, { 'a.txt': Buffer.from('Käfer\r\nb\rc\n', 'latin1') });
   assert.equal(await textOf(file, { encoding: 'windows-1252' }), 'Käfer\nb\nc\n');
-  const message = new RegExp(`^${file}: .*UTF-8.*spec.data.encoding$`);
+  const message = new RegExp(`^${file}: .*UTF-8.*spec.data.encoding`);
   await assert.rejects(textOf(file), { code: 'DataInvalid', message });
 });
 

@@ -2,23 +2,32 @@
 
 import { constants } from 'node:buffer';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { knownFile } from '@thaw/common/text/known-files.ts';
+import { previewText, requireText, type TextFile } from '@thaw/common/text/decode-text.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
+import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { readFile, storageOf } from '../../storage/mounts.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 
-/** Reads a file and normalizes its line endings to \n. Throws DataInvalid. */
-export async function textOf(file: string, { encoding }: Pick<SampleReadOptions, 'encoding'> = {}): Promise<string> {
-  const bytes = await readTextBytes(file);
-  const other = knownFile(bytes);
-  if (other) {
-    const remedy = other.remedy ?? 'expected JSON, JSONL, CSV or a .parquet file';
-    throw new ThawError('DataInvalid', `${file}: found ${other.what}; ${remedy}`);
-  }
-  const text = decodeText(bytes, encoding, { areRows: true });
-  if (typeof text === 'string') return text.replace(/\r\n?/g, '\n');
-  throw new ThawError('DataInvalid', `${file}: found ${text.found}; expected UTF-8, or set spec.data.encoding`);
+/** The encoding of the dataset's files that have no byte order mark. */
+export type Encoding = Pick<SampleReadOptions, 'encoding'>;
+
+/** Reads a file and normalizes its line endings to \n. `expected` describes its content. Throws DataInvalid. */
+export async function textOf(
+  file: string,
+  options: Encoding = {},
+  expected = 'JSON, JSONL, CSV or a .parquet file',
+): Promise<string> {
+  return normalizeNewlines(requireText(await readTextBytes(file), datasetFile(file, options, expected)));
+}
+
+/** Describes a file to which `data.encoding` applies. */
+export function datasetFile(file: string, { encoding }: Encoding, expected: string): TextFile {
+  return { file, code: 'DataInvalid', expected, encoding, setting: 'spec.data.encoding' };
+}
+
+/** Decodes a dataset's YAML, which is always Unicode, so `data.encoding` does not apply. Throws DataInvalid. */
+export function yamlText(bytes: Uint8Array, file: string): string {
+  return normalizeNewlines(requireText(bytes, { file, code: 'DataInvalid', expected: 'YAML' }));
 }
 
 /** Reads a file that has to fit in one string. Throws DataInvalid for a larger one, without reading it. */
@@ -43,10 +52,7 @@ export function headOf(file: string): Promise<Buffer> {
   return storageOf(file).withRanges(file, (read) => read(0, headBytes));
 }
 
-/** Decodes the bytes of a file, or throws DataInvalid with the line that cannot be decoded and what was `expected`. */
-export function requireText(bytes: Uint8Array, file: string, expected: string, encoding?: string): string {
-  const text = decodeText(bytes, encoding);
-  if (typeof text === 'string') return text;
-  const location = text.line === undefined ? file : `${file}:${text.line}`;
-  throw new ThawError('DataInvalid', `${location}: found ${text.found}; expected ${expected}`);
+/** Returns the start of a file for recognizing its format, with \n line endings. */
+export async function headText(file: string, { encoding }: Encoding = {}): Promise<string> {
+  return normalizeNewlines(previewText(await headOf(file), encoding));
 }

@@ -37,8 +37,8 @@ test("the CSV reader drops repeated header rows and the apostrophe that escapes 
 
 test('the error for an unreadable table says how to fix it', async () => {
   for (const [text, encoding, message] of [
-    [Buffer.from('text\né', 'latin1'), undefined, /^a\.csv:2: .*set spec\.data\.encoding/],
-    ['text\né', 'cp1252', /^a\.csv: .*UTF-8.*spec\.data\.encoding other than cp1252$/],
+    [Buffer.from('text\né', 'latin1'), undefined, /^a\.csv: .*set spec\.data\.encoding/],
+    [Buffer.from('text\né', 'latin1'), 'shift_jis', /^a\.csv: .*spec\.data\.encoding, which is shift_jis$/],
     ['A.PNG 1 3', undefined, /^a\.csv:1: found "A\.PNG 1 3", a path with 2 labels; .* such as a\.png run$/],
   ] as const)
     await assert.rejects(read(text, { encoding }), { code: 'DataInvalid', message });

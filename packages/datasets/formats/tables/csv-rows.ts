@@ -5,28 +5,25 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelKind, labelRules } from '@thaw/common/labels/label-kinds.ts';
 import { textOfCell } from '@thaw/common/text/csv-text.ts';
-import { type DecodeFailure, decodeText } from '@thaw/common/text/decode-text.ts';
-import { knownFile } from '@thaw/common/text/known-files.ts';
+import { requireText } from '@thaw/common/text/decode-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { nameKey } from '@thaw/common/text/same-name.ts';
-import type { SampleFiles } from '@thaw/tasks/modalities/modality.ts';
+import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { InputLedger } from '../accounting/input-ledger.ts';
 import { type DatasetCard, findDatasetCard, withClassNames } from '../records/dataset-card.ts';
 import { parquetFileNames, readParquet } from '../records/parquet-file.ts';
-import { readTextBytes, requireTextSize } from '../records/read-text.ts';
+import { datasetFile, readTextBytes, requireTextSize } from '../records/read-text.ts';
 import { withoutIgnoredColumns } from './account-columns.ts';
 import { withEnclosedRows } from './enclosed-rows.ts';
 import { objectRows, parquetRows } from './json-rows.ts';
 import { headerlessTable } from './missing-header.ts';
 import { separatedRows } from './separated-rows.ts';
 import { type CsvRows, pathLabelRows, type Row } from './table-rows.ts';
+import { type TableHints, tableStart } from './table-start.ts';
 
-interface CsvSource {
-  readonly file: string;
+interface CsvSource extends TableHints {
   /** The job field to name in errors. */
   readonly field: string;
   readonly encoding: string | undefined;
-  readonly of: SampleFiles;
   readonly labels?: LabelKind | undefined;
   /** Content of a remote file. */
   readonly bytes?: Uint8Array | undefined;
@@ -34,11 +31,7 @@ interface CsvSource {
   readonly ledger?: InputLedger | undefined;
   /** Whether to name the columns by position if the first line is a sample. */
   readonly mayLackHeader?: boolean;
-  /** Whether a value without an extension names one of the dataset's files, and so is not a column name. */
-  readonly namesFile?: ((value: string) => boolean) | undefined;
 }
-
-const separators = [',', ';', '\t', '|'];
 
 /**
  * Reads the rows of a table, without the columns in `data.ignore`. Throws SourceNotFound or DataInvalid; iterating the
@@ -54,23 +47,18 @@ export async function readRows({ ledger = new InputLedger(), ...source }: CsvSou
 }
 
 async function textRows(source: CsvSource & { readonly ledger: InputLedger }): Promise<CsvRows> {
-  const { file, field, encoding, ledger } = source;
+  const { file, field, ledger } = source;
   const read = (): Promise<Uint8Array> =>
     readTextBytes(file).catch((cause: unknown) => {
       if (cause instanceof ThawError) throw cause;
       throw new ThawError('SourceNotFound', `${field}: ${file} cannot be read`, { cause });
     });
   const bytes = source.bytes ?? (await read());
-  requireTable(bytes, file);
-  requireTextSize(file, bytes.length);
-  const warnings: string[] = [];
-  const warn = (warning: string) => warnings.push(`${file}: ${warning}`);
-  const decoded = decodeText(bytes, encoding, { areRows: true, warn });
-  if (typeof decoded !== 'string') throw new ThawError('DataInvalid', encodingMessage(decoded, source));
-  const text = decoded.includes('\r') ? decoded.replace(/\r\n?/g, '\n') : decoded;
-  const other = /^\s*[{[]/.test(text) ? objectRows(text, source) : pathLabelRows(text, source);
-  if (other) return { ...other, warnings };
-  const { body, ...detected } = tableIn(text);
+  const text = tableText(bytes, source);
+  if (/^\s*[{[]/.test(text)) return objectRows(text, source);
+  const { body, warnings, ...detected } = tableStart(text, source);
+  const paths = pathLabelRows(body, source);
+  if (paths) return { ...paths, warnings };
   const headerless = source.mayLackHeader ? headerlessTable(body, ['\t', detected.separator, ';'], source) : null;
   const { separator } = headerless ?? detected;
   const written = { [Symbol.iterator]: () => separatedRows(body, separator) };
@@ -111,78 +99,16 @@ function isHeader({ values }: Row, header: readonly string[]): boolean {
   return header.length > 1 && header.every((name, index) => name === values[index]);
 }
 
-/** Throws DataInvalid for an empty file or a known binary format. */
-function requireTable(bytes: Uint8Array, file: string): void {
-  const other = knownFile(bytes);
-  const expected = other?.remedy ?? 'expected a CSV in UTF-8 ("CSV UTF-8" in Excel)';
-  if (other) throw new ThawError('DataInvalid', `${file}: found ${other.what}; ${expected}`);
-  if (!bytes.some((byte) => byte > blankMax)) {
-    const found = bytes.length === 0 ? 'the file is empty' : 'the file contains only whitespace';
-    throw new ThawError('DataInvalid', `${file}: ${found}; expected a table with the columns path and label`);
-  }
-}
-
-/** Highest byte that counts as blank: spaces, line endings and the zero bytes of UTF-16. */
-const blankMax = 0x20;
-
-function encodingMessage({ line, found }: DecodeFailure, { file, field, encoding }: CsvSource): string {
-  const location = line === undefined ? file : `${file}:${line}`;
-  const saved = 'expected a CSV in UTF-8 ("CSV UTF-8" in Excel)';
-  if (!field.startsWith('spec.')) return `${location}: found ${found}; ${saved}`;
-  const other = encoding
-    ? `, or a spec.data.encoding other than ${encoding}`
-    : ', or set spec.data.encoding, for example to windows-1252 (Western Europe) or windows-1251 (Cyrillic)';
-  return `${location}: found ${found}; ${saved}${other}`;
-}
-
-interface Table {
-  /** The text from the header on. Earlier lines are blanked to preserve line numbers. */
-  readonly body: string;
-  readonly separator: string;
-}
-
-/** Finds the header and the delimiter, which Excel may declare in a `sep=` line. */
-function tableIn(text: string): Table {
-  const [sepLine, named] = /^sep=(.)(?=\n)/i.exec(text) ?? [];
-  const body = text.slice(sepLine?.length ?? 0);
-  if (named !== undefined) return { body, separator: named };
-  return belowTitle(body) ?? { body, separator: separatorOf(body) };
-}
-
-/** Number of leading lines to search for the header. */
-const headLinesMax = 20;
-
-/** Returns the table below a title or notes, if a header is found there; otherwise null. */
-function belowTitle(text: string): Table | null {
-  const lines = text.split('\n', headLinesMax);
-  const first = lines.findIndex((line) => line.trim() !== '');
-  const filled = namesIn(lines[first] ?? '', separatorOf(text)).filter((name) => name !== '');
-  if (filled.length > 1 || filled.some((name) => samplesNames.includes(name))) return null;
-  for (const [index, line] of lines.entries()) {
-    const separator = separators.find((one) => {
-      const names = namesIn(line, one);
-      return names.includes('label') && samplesNames.some((name) => names.includes(name));
-    });
-    if (separator === undefined) continue;
-    const above = lines.slice(0, index).reduce((sum, { length }) => sum + length + 1, 0);
-    return { body: '\n'.repeat(index) + text.slice(above), separator };
-  }
-  return null;
-}
-
-/** The documented names of the sample column. */
-const samplesNames = ['path', 'text'];
-
-/** Returns the delimiter that yields the columns path and label, or else the most frequent one in the first line. */
-function separatorOf(text: string): string {
-  const [first = ''] = text.trimStart().split('\n', 1);
-  const columns = (separator: string): string[] => namesIn(first, separator);
-  const fits = separators.find((one) => ['path', 'label'].every((name) => columns(one).includes(name)));
-  return fits ?? separators.reduce((most, one) => (columns(one).length > columns(most).length ? one : most));
-}
-
-function namesIn(line: string, separator: string): string[] {
-  return line.split(separator).map((name) => nameKey(name.replaceAll('"', '')).toLowerCase());
+/** Decodes a table and normalizes its line endings. Throws DataInvalid for a file that is empty or not text. */
+function tableText(bytes: Uint8Array, source: CsvSource): string {
+  const { file, field } = source;
+  requireTextSize(file, bytes.length);
+  const described = datasetFile(file, source, 'a CSV file ("CSV UTF-8" in Excel)');
+  // Only a job has the setting.
+  const text = requireText(bytes, field.startsWith('spec.') ? described : { ...described, setting: undefined });
+  if (/\S/.test(text)) return normalizeNewlines(text);
+  const found = text === '' ? 'the file is empty' : 'the file contains only whitespace';
+  throw new ThawError('DataInvalid', `${file}: ${found}; expected a table with the columns path and label`);
 }
 
 /** Requires as many values as the header has. A mismatch means a missing value or an unquoted delimiter. */

@@ -352,7 +352,7 @@ test("a patient column is automatically used for grouped splitting in a job's ma
   assert.deepEqual([await groupIn('spec.data.source'), await groupIn('DATA')], ['patient', undefined]);
   assert.equal((await readBeside(context, files, { group: 'path' })).samples.groupColumn, undefined);
   await assert.rejects(readBeside(context, { 'set.csv': Buffer.from('path,label\né.png,cat', 'latin1') }, {}, 'DATA'), {
-    message: /set\.csv:2: .*UTF-8.*in Excel\)$/,
+    message: /set\.csv: .*in Excel.* as UTF-8$/,
   });
 });
 

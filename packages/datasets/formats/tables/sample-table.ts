@@ -89,7 +89,13 @@ export async function readSampleTable(file: string, field: string, given: TableR
   samples.labelForm = list.labelForm;
   // A model that was trained on a dataset's folder has the names from its class list.
   if (modelClasses?.length && hasListedFiles && !given.dataset)
-    await nameClasses(samples, { dataset, ledger, modelClasses, column: header[columns.label ?? -1] ?? '' });
+    await nameClasses(samples, {
+      dataset,
+      ledger,
+      modelClasses,
+      encoding: given.encoding,
+      column: header[columns.label ?? -1] ?? '',
+    });
   const warnings = [...notices, ...columnWarnings];
   const arePairs = columns.textPair === undefined ? undefined : true;
   if (samples.length + samples.missing.length + samples.lacking.length > 0)

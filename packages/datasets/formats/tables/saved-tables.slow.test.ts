@@ -29,7 +29,7 @@ interface Form {
 const forms: readonly (readonly [what: string, saved: string | Buffer, form?: Form])[] = [
   ['with a BOM', `\uFEFF${plain}`],
   ['in UTF-16', utf16(`\uFEFF${plain}`)],
-  ['in UTF-16 without a BOM', utf16(plain)],
+  ['in UTF-16 without a BOM', utf16(plain), { refused: /list\.csv: .*UTF-8/ }],
   ['in big-endian UTF-16', utf16(`\uFEFF${plain}`).swap16()],
   ['as "Unicode text"', utf16(`\uFEFF${typed('path,label,patient', '\t')}`), { name: 'list.txt' }],
   ['with semicolons', typed('path,label,patient', ';')],
@@ -53,8 +53,8 @@ const forms: readonly (readonly [what: string, saved: string | Buffer, form?: Fo
   ['with paths in another letter case', ofEach((line) => line.replace('.png', '.PNG'))],
   ['under an uppercase file name', plain, { name: 'LIST.CSV' }],
   ['in a declared code page', latin1(plain), { encoding: 'windows-1252' }],
-  ['in an undeclared code page', latin1(plain), { refused: /list\.csv:2: .*UTF-8.*spec\.data\.encoding/ }],
-  ['in UTF-8 but declared as cp1252', plain, { encoding: 'cp1252', refused: /UTF-8.*windows-1252; .*other than/ }],
+  ['in an undeclared code page', latin1(plain), { refused: /list\.csv: .*UTF-8.*spec\.data\.encoding/ }],
+  ['in UTF-8 with a BOM but declared as cp1252', `\uFEFF${plain}`, { encoding: 'cp1252' }],
   [
     'as an Excel workbook',
     `PK\x03\x04${'\0'.repeat(26)}[Content_Types].xml`,

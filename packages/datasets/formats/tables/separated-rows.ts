@@ -1,5 +1,5 @@
 // A lenient RFC 4180 CSV parser. Quotation marks quote a value only if they both open and close it. Any other quotation
-// mark is literal, as in: 5" pipe
+// mark is literal, as in: 5" pipe. ADR 3 explains why this is not a library.
 
 import type { Row } from './table-rows.ts';
 

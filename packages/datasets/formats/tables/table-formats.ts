@@ -84,7 +84,13 @@ async function readTables(found: FoundTables, dataPath: DataPath, options: Folde
   const merged = mergeListings(location, hasSplits ? withoutSharedRows(parts, location, ledger) : parts, field);
   if (tables.length > 1) unifyNotations(merged.samples);
   if (!of.canBeInline && labelRules(options.labels).stored !== 'number')
-    await nameClasses(merged.samples, { dataset, ledger, modelClasses, column: options.columns?.label ?? '' });
+    await nameClasses(merged.samples, {
+      dataset,
+      ledger,
+      modelClasses,
+      encoding: options.encoding,
+      column: options.columns?.label ?? '',
+    });
   merged.samples.labelForm ??= csvWriter.name;
   return { ...merged, warnings: [...splitFileWarnings(found.chosen, ledger), ...merged.warnings] };
 }

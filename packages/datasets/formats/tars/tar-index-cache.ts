@@ -36,8 +36,9 @@ export function tarReader(
 ): (tar: TarSource) => Promise<TarSamples> {
   const index = (tar: OpenTar) => readTarSamples(tar, options);
   if (cacheDirectory === undefined) return ({ use }) => use(index);
-  const { of, columns, hasLabels, without = [] } = options;
-  const source = JSON.stringify([version, root, [...of.extensions], columns, hasLabels, without, namedGroup(options)]);
+  const { of, columns, hasLabels, without = [], encoding } = options;
+  const settings = [[...of.extensions], columns, hasLabels, without, namedGroup(options), encoding];
+  const source = JSON.stringify([version, root, ...settings]);
   const name = `${path.posix.basename(root)}-${digestOf(source).slice(-12)}`;
   const indexes = new KeyedFile<TarSamples>(path.join(cacheDirectory, tarFolder, name));
   return async ({ stamp, use }) => {

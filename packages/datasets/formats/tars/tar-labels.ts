@@ -1,13 +1,14 @@
 // Reads the members of a tar that accompany its samples, and ranks the labels in them.
 
-import { decodeText } from '@thaw/common/text/decode-text.ts';
+import { decodeText, encodingRemedy } from '@thaw/common/text/decode-text.ts';
 import { type Fields, isFields } from '@thaw/common/text/parsed-fields.ts';
 import type { ColumnNames } from '@thaw/job/resolved-job.ts';
+import type { Encoding } from '../records/read-text.ts';
 import { isEmptyValue } from '../shared/cell-values.ts';
 import { columnKey, commonColumnNames } from '../tables/column-names.ts';
 import type { TarMember } from './tar-members.ts';
 
-export interface TarLabelOptions {
+export interface TarLabelOptions extends Encoding {
   /** The file extensions or JSON fields that the job specifies for samples and labels. */
   readonly columns?: ColumnNames | undefined;
   /** Whether the task uses labels. */
@@ -67,15 +68,17 @@ export class LabelSources {
   /** `suffix` is the member's name from the first dot on, in lowercase. */
   async read(member: TarMember, suffix: string): Promise<Sidecar> {
     const { name, bytes } = member;
-    const { without, hasLabels } = this.#options;
+    const { without, hasLabels, encoding } = this.#options;
     const extension = this.#endings.find((one) => suffix.endsWith(one)) ?? suffix.slice(suffix.lastIndexOf('.'));
     const rank = this.#endings.indexOf(extension);
     const isJson = extension === '.json' && !without?.includes(extension);
     const bytesMax = rank < 0 && (this.#hasLabelFiles || !hasLabels) ? unusedBytesMax : labelBytesMax;
     if ((rank < 0 && !isJson) || bytes > bytesMax) return { name, extension };
-    const text = decodeText(await member.read());
-    if (typeof text !== 'string')
-      return { name, extension, problem: `${name}: found ${text.found}; expected a label in UTF-8` };
+    const text = decodeText(await member.read(), encoding);
+    if (typeof text !== 'string') {
+      const remedy = text.isMisencoded ? `: ${encodingRemedy({ encoding, setting: 'spec.data.encoding' })}` : '';
+      return { name, extension, problem: `${name}: found ${text.found}; expected a label${remedy}` };
+    }
     if (rank < 0) return this.#parse(name, text);
     const label = labelOf(rank, text);
     this.#hasLabelFiles ||= label !== undefined && extension === suffix && extension !== '.txt';

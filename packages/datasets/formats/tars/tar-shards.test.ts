@@ -157,7 +157,7 @@ test('in a tar with .cls labels, an image that has only a .txt caption counts as
 test('an unparsable label file in a tar is rejected, naming the tar and the member', async (context) => {
   for (const [label, message] of [
     [{ 'a.json': '{"label"' }, /0\.tar: a\.json .*JSON: /],
-    [{ 'a.cls': Buffer.from('Käfer', 'latin1') }, /0\.tar: a\.cls: .*label in UTF-8$/],
+    [{ 'a.cls': Buffer.from('Käfer', 'latin1') }, /0\.tar: a\.cls: .*UTF-8.*spec\.data\.encoding/],
   ] as const)
     await assert.rejects(listed(await written(context, { '0.tar': { 'a.jpg': '', ...label } })), refused(message));
 });

@@ -9,6 +9,7 @@ import { storageOf } from '../../storage/mounts.ts';
 import { type ClassList, findClassList, isClassList } from '../annotations/classes/class-list.ts';
 import { type DataPath, isSampleFile } from '../data-path.ts';
 import { findDatasetCard } from '../records/dataset-card.ts';
+import type { Encoding } from '../records/read-text.ts';
 import type { ReaderOptions, SampleFormat } from '../sample-format.ts';
 import { splitsOfFiles } from '../shared/split-names.ts';
 import { listTars } from './tar-dataset.ts';
@@ -91,17 +92,17 @@ async function readTars(
   const hasLabels = !labelRules(labels).isUnlabeled;
   const { concurrency } = tarAccess[storageOf(root).isRemote ? 'remote' : 'local'];
   const open = (name: string) => tarAt(path.join(root, name), field);
-  const classes = labelRules(labels).stored === 'class' ? await classListOf(root, otherFiles) : null;
+  const classes = labelRules(labels).stored === 'class' ? await classListOf(root, otherFiles, options) : null;
   return listTars({ ...options, field, root, names: tars, otherFiles, hasLabels, classes, concurrency, open });
 }
 
 /** Returns the class list next to the tars, or else the only one in the dataset card. */
-async function classListOf(root: string, files: readonly string[]): Promise<ClassList | null> {
+async function classListOf(root: string, files: readonly string[], { encoding }: Encoding): Promise<ClassList | null> {
   // In a bucket, tars that a pattern names use the class list next to them. On a disk, that would
   // change the classes of existing jobs.
   const storage = storageOf(root);
   const siblings = storage.isRemote ? (storage.entriesOf(root) ?? []).map(({ name }) => name) : [];
-  const list = await findClassList({ root, files: files.length > 0 ? files : siblings });
+  const list = await findClassList({ root, encoding, files: files.length > 0 ? files : siblings });
   const card = list ? null : await findDatasetCard(root);
   const [names, ...others] = card?.columns.values() ?? [];
   return card && Array.isArray(names) && others.length === 0 ? { file: card.file, names } : list;

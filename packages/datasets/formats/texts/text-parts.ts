@@ -2,11 +2,13 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { decodeText } from '@thaw/common/text/decode-text.ts';
+import { pieceDecoder } from '@thaw/common/text/decode-text.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { defaultEosToken } from '@thaw/tasks/modalities/texts/end-of-text.ts';
+import { normalizeNewlines } from '@thaw/tasks/modalities/texts/read-text.ts';
 import { SampleList, type SampleListing } from '../../sample-list.ts';
 import { storageOf } from '../../storage/mounts.ts';
+import { datasetFile } from '../records/read-text.ts';
 import type { SampleReadOptions } from '../sample-format.ts';
 
 /** Minimum number of parts, if the text is long enough. */
@@ -14,7 +16,7 @@ const partsWanted = 128;
 const partCharactersMin = 2048;
 /** A part that would exceed this multiple of the target length ends at a line break instead of a paragraph break. */
 const longestPart = 4;
-/** Number of bytes that are decoded at a time. It has to be a multiple of UTF-16's two bytes. */
+/** Number of bytes that are decoded at a time. */
 const blockBytes = 2 ** 26;
 
 /** Maximum length in characters of an unsplit text, when a folder's files are split at end-of-text tokens. */
@@ -158,34 +160,16 @@ function partEnd(text: string, start: number, wanted: number): number {
   return line < 0 || line + 1 >= text.length ? -1 : line + 1;
 }
 
+/** Yields a file's text in blocks of whole lines, so that no end-of-text token or line ending spans two of them. */
 async function* blocksOf(file: string, size: number, encoding: string | undefined): AsyncGenerator<string> {
-  let [at, line] = [0, 1];
-  while (at < size) {
-    const buffer = await storageOf(file).withRanges(file, (read) => read(at, Math.min(blockBytes, size - at)));
-    const isLast = at + buffer.length >= size;
-    const lineEnd = buffer.lastIndexOf(10) + 1;
-    const block = isLast || lineEnd === 0 ? buffer : buffer.subarray(0, lineEnd);
-    if (block.length === 0) return;
-    const text = decoded(block, { file, line, encoding });
-    yield text.includes('\r') ? text.replace(/\r\n?/g, '\n') : text;
-    line += text.split('\n').length - 1;
-    at += block.length;
+  const decode = pieceDecoder(datasetFile(file, { encoding }, 'a text'));
+  let rest = '';
+  for (let at = 0; at < size; at += blockBytes) {
+    const bytes = await storageOf(file).withRanges(file, (read) => read(at, Math.min(blockBytes, size - at)));
+    const isLast = at + blockBytes >= size;
+    const text = rest + decode(bytes, isLast);
+    const end = (!isLast && text.lastIndexOf('\n') + 1) || text.length;
+    rest = text.slice(end);
+    yield normalizeNewlines(text.slice(0, end));
   }
-}
-
-interface Block {
-  readonly file: string;
-  /** The line on which the block starts. */
-  readonly line: number;
-  readonly encoding: string | undefined;
-}
-
-function decoded(bytes: Buffer, { file, line: first, encoding }: Block): string {
-  let text = decodeText(bytes);
-  if (typeof text !== 'string' && encoding !== undefined) text = decodeText(bytes, encoding);
-  if (typeof text === 'string') return text;
-  const { found, line, remedy } = text;
-  const location = line === undefined ? file : `${file}:${first + line - 1}`;
-  const defaultRemedy = 'save it as UTF-8, or set spec.data.encoding, for example to windows-1252';
-  throw new ThawError('DataInvalid', `${location}: found ${found}; ${remedy ?? defaultRemedy}`);
 }

@@ -168,7 +168,7 @@ test('a text file that is blank or has the wrong encoding is rejected', async (c
   const files = { 'a.txt': Buffer.from(`One.\n\n${repeated(600, (i) => `Un café noir ${i}.\n\n`)}`, 'latin1') };
   await assert.rejects(indexed(context, files, spec), {
     code: 'DataInvalid',
-    message: /a\.txt:3: .*UTF-8/,
+    message: /a\.txt: .*UTF-8/,
   });
   const contents = await contentsOf(await indexed(context, files, { ...spec, encoding: 'windows-1252' }));
   assert.match(contents['a.txt part 000001'] ?? '', /^One\.\n\nUn café noir/);

@@ -46,8 +46,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
   const [hasEntities, hasQuestions] = [textLayout === 'words', textLayout === 'question'];
   const tokenizer = await openTokenizer(requested.tokenizer);
   if (hasQuestions || arePairs) requirePairs(tokenizer);
-  const read = (bytes: Uint8Array): string => readText(bytes, encoding);
-  const encode = (bytes: Uint8Array): readonly number[] => tokenizer.encode(read(bytes));
+  const encode = (bytes: Uint8Array): readonly number[] => tokenizer.encode(readText(bytes));
   // The separator tokens of a pair add to its length.
   const separatorTokens = hasQuestions || arePairs ? tokenizer.between : [];
   const tokens = await chooseSequenceLength(requested, (bytes) => encode(bytes).length + separatorTokens.length);
@@ -60,14 +59,14 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
     return { ids: padOrTruncate(ids, tokens), isCutOff: ids.length > tokens };
   };
   const whole: ChunkSample = (id, bytes, regions) => {
-    const { ids, isCutOff } = arePairs ? encodePair(read(bytes), tokens, tokenizer) : encodeSingle(read(bytes));
+    const { ids, isCutOff } = arePairs ? encodePair(readText(bytes), tokens, tokenizer) : encodeSingle(readText(bytes));
     counted.texts += 1;
     if (isCutOff) counted.cutOff += 1;
     return [{ id, bytes: viewBytes(ids), ...(regions && { regions }) }];
   };
   const tagged: ChunkSample = (id, bytes, regions) => {
     const { boxes } = unpackAnnotations(regions as Uint8Array) as Extract<Annotations, { kind: 'boxes' }>;
-    const rows = wordSequences(read(bytes), tokens, { ...tokenizer, ...words });
+    const rows = wordSequences(readText(bytes), tokens, { ...tokenizer, ...words });
     return rows.map((row, i) => {
       const mask = tagsOfSequence(row, boxes);
       const packedTags = packAnnotations({ kind: 'mask', width: tokens, height: 1, mask });
@@ -79,7 +78,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
   const questions = { all: 0, inWindows: 0, cutOff: 0 };
   // Token types change the model but not the sequences. They stay in the key, because the dataset's digest depends on it.
   const hasTypes = requested.graph.layers.some(({ kind }) => kind === 'TokenTypes') || undefined;
-  const options = { ...tokenizer, ...words, tokens, encoding, mayLack, counted: questions };
+  const options = { ...tokenizer, ...words, tokens, mayLack, counted: questions };
   return {
     settings: {
       ...requested.settings,
@@ -95,12 +94,12 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
       { tokens, areParts, encoding, labels, mayLack, ...words, hasTypes, arePairs, hasBuckets },
       ...(isConcatenated ? joined.key : []),
     ]),
-    vocabularyWarnings: () => unknownTokenWarnings(requested.some, read, tokenizer),
+    vocabularyWarnings: () => unknownTokenWarnings(requested.some, readText, tokenizer),
     ...(hasEntities && { classesOf: tagsOf }),
     ...(hasQuestions && { classesOf: () => [] }),
     begin(set) {
       if (hasQuestions) return questionChunker({ ...options, areJudged: set !== 'train' });
-      if (isConcatenated) return concatenatingChunker({ ...tokenizer, ...joined, tokens, areParts, read });
+      if (isConcatenated) return concatenatingChunker({ ...tokenizer, ...joined, tokens, areParts, read: readText });
       const chunk = hasEntities ? tagged : whole;
       return hasBuckets ? inBuckets(chunk) : chunk;
     },
@@ -111,7 +110,7 @@ export async function openTextChunker(requested: Options): Promise<Chunker<TextS
         : [];
     },
     ...(isConcatenated &&
-      continuationPrompts((bytes) => promptOf(read(bytes), { ...tokenizer, ...joined, tokens }), tokenizer)),
+      continuationPrompts((bytes) => promptOf(readText(bytes), { ...tokenizer, ...joined, tokens }), tokenizer)),
   };
 }
 

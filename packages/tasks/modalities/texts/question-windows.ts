@@ -21,7 +21,6 @@ export interface QuestionWindowOptions extends WordEncoder {
   readonly between: readonly number[];
   /** The sequence length. */
   readonly tokens: number;
-  readonly encoding?: string | undefined;
   /** Whether questions may be unanswerable, as in SQuAD 2.0. */
   readonly mayLack: boolean;
   /** Whether sequences also store their words, which evaluation needs. Otherwise they store only the answer. */
@@ -52,7 +51,6 @@ export function questionWarnings({ all, inWindows, cutOff }: QuestionCounts, tok
 export function questionChunker({
   tokens,
   between,
-  encoding,
   mayLack,
   areJudged,
   counted,
@@ -62,7 +60,7 @@ export function questionChunker({
   // Answer offsets refer to the original text, but the model reads every line ending as \n.
   const encodePart = (part: string): readonly number[] => encoder.encodePart(normalizeNewlines(part));
   return (id, bytes, regions) => {
-    const sample = readOriginalText(bytes, encoding);
+    const sample = readOriginalText(bytes);
     const { question, text, start: offset } = splitQuestion(sample);
     if (question === '') throw new BadSample('found no question');
     if (text.trim() === '') throw new BadSample('found a question without a context');

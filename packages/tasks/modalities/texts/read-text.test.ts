@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readText } from './read-text.ts';
 
-test('a valid UTF-8 file is read as UTF-8 even if data.encoding names a legacy code page', () => {
+test('a text is read in the declared encoding, unless it has a byte order mark', () => {
   const old = Uint8Array.of(0xe9, 13, 10, 0xe9, 13);
-  for (const bytes of [old, Buffer.from('é\né\r\n')]) assert.equal(readText(bytes, 'windows-1252'), 'é\né\n');
-  assert.throws(() => readText(old), /UTF-8 in line 1; .*data\.encoding/);
+  for (const bytes of [old, Buffer.from('\uFEFFé\né\r\n')]) assert.equal(readText(bytes, 'windows-1252'), 'é\né\n');
+  assert.throws(() => readText(old), /UTF-8; .*set data\.encoding/);
 });
 
-test('a text decoding error does not suggest data.encoding if it is already set', () => {
-  const message = /NUL byte.* line 2; .*UTF-8$/;
+test('a text decoding error names data.encoding if it is set', () => {
+  const message = /NUL byte.* line 2; .*data\.encoding, which is windows-1252$/;
   assert.throws(() => readText(Buffer.from('first line\nsecond\0 line'), 'windows-1252'), { message });
 });
 

@@ -250,10 +250,10 @@ test("a chat model's example prompt never includes a message that contains a spe
   assert.equal(cutter.questionOf?.(spoken('<|endoftext|>', 'B')), null);
 });
 
-test('the data check decodes texts with the encoding in data.encoding', async () => {
+test('the data check normalizes line endings and requires both texts of a pair', async () => {
   const read = async (bytes: Uint8Array, options: object) =>
     String(await (await textModality.openCheck?.(options))?.read({ bytes }, null));
-  assert.equal(await read(Buffer.from('né\r\nb', 'latin1'), { encoding: 'windows-1252', arePairs: true }), 'né\nb');
+  assert.equal(await read(Buffer.from('né\r\nb'), { arePairs: true }), 'né\nb');
   assert.equal(await read(Buffer.from('one'), {}), 'one');
   await assert.rejects(read(Buffer.from('one'), { arePairs: true }), /found one text; expected two/);
 });

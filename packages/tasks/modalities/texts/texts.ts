@@ -98,9 +98,9 @@ export const textModality: Modality<TextTypes> = {
     const { openTextChunker } = await import('./chunk-texts.ts');
     return openTextChunker(options);
   },
-  openCheck: async ({ encoding, arePairs } = {}) => ({
+  openCheck: async ({ arePairs } = {}) => ({
     async read({ bytes }) {
-      const text = readText(bytes as Uint8Array, encoding);
+      const text = readText(bytes as Uint8Array);
       if (arePairs) splitPair(text);
       return Buffer.from(text);
     },

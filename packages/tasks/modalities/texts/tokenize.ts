@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { Tokenizer } from '@huggingface/tokenizers';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
+import { requireText } from '@thaw/common/text/decode-text.ts';
 import type { TokenizerFiles } from '../modality.ts';
 import { patchBertTokenizer } from './bert-normalizer.ts';
 import { patchCharsmap } from './charsmap.ts';
@@ -44,7 +45,11 @@ export async function openUnsharedTokenizer(files: TokenizerFiles) {
 }
 
 async function readSource({ tokenizer, config, endId }: TokenizerFiles): Promise<Source> {
-  return { texts: await Promise.all([tokenizer, config].map((file) => readFile(file, 'utf8'))), endId };
+  return { texts: await Promise.all([tokenizer, config].map(readTokenizerFile)), endId };
+}
+
+async function readTokenizerFile(file: string): Promise<string> {
+  return requireText(await readFile(file), { file, code: 'ModelInvalid', expected: "a tokenizer's JSON" });
 }
 
 function tokenizerOf({ texts, endId }: Source) {
@@ -114,7 +119,7 @@ function splitAtEveryDigit(preTokenizer: unknown): boolean {
  * Throws NotSupported if there is no template.
  */
 export async function openChatTokenizer(files: TokenizerFiles) {
-  const render = openTemplate(JSON.parse(await readFile(files.config, 'utf8')));
+  const render = openTemplate(JSON.parse(await readTokenizerFile(files.config)));
   const tokenizer = await openUnsharedTokenizer(files);
   const escapeContent = tokenizer.escapeSpecialTokens();
   const template: ChatTemplate = (turns, addGenerationPrompt) => {

@@ -8,10 +8,11 @@ import { isSampleFile } from '../../data-path.ts';
 import { jsonFileNames, type ListedObject } from '../../records/json-objects.ts';
 import { openParquet, parquetFileNames } from '../../records/parquet-file.ts';
 import { readRecords } from '../../records/read-records.ts';
-import { headOf, textOf } from '../../records/read-text.ts';
+import { headText, textOf } from '../../records/read-text.ts';
 import { numberIn } from '../../shared/cell-values.ts';
 import { positionalName } from '../../tables/missing-header.ts';
 import { separatedRows } from '../../tables/separated-rows.ts';
+import { tableStart } from '../../tables/table-start.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 import { boxColumns } from './box-columns.ts';
 import { hasBoxes } from './box-rows.ts';
@@ -20,7 +21,7 @@ import { hasBoxes } from './box-rows.ts';
 export async function isBoxTable(name: string, source: AnnotationSource): Promise<boolean> {
   if (!/\.([ct]sv|jsonl?|ndjson|parquet)$/i.test(name)) return false;
   const file = path.join(source.root, name);
-  const head = await headText(file);
+  const head = await tableHead(file, source);
   if (lacksHeader(head, source)) return true;
   const columns = boxColumns(await columnNames(file, head), source);
   const isOneObject = /\.json$/i.test(name) && head.startsWith('{');
@@ -51,8 +52,9 @@ const defaultHeader = ['path', 'xmin', 'ymin', 'xmax', 'ymax', 'class'];
 
 /** Returns the rows as records. Throws DataInvalid. */
 export async function boxRecords(file: string, source: AnnotationSource): Promise<Iterable<ListedObject>> {
-  if (!lacksHeader(await headText(file), source)) return readRecords(file, source);
-  return Array.from(separatedRows(await textOf(file, source), ','), ({ values, line }) => {
+  if (!lacksHeader(await tableHead(file, source), source)) return readRecords(file, source);
+  const { body } = tableStart(await textOf(file, source), { ...source, file });
+  return Array.from(separatedRows(body, ','), ({ values, line }) => {
     return {
       object: Object.fromEntries(values.map((value, i) => [defaultHeader[i] ?? positionalName(i), value])),
       line,
@@ -60,15 +62,10 @@ export async function boxRecords(file: string, source: AnnotationSource): Promis
   });
 }
 
-async function headText(file: string): Promise<string> {
+async function tableHead(file: string, source: AnnotationSource): Promise<string> {
   if (parquetFileNames.test(file)) return '';
-  // Without its zero bytes, UTF-16 shows its ASCII column names.
-  return (await headOf(file))
-    .toString()
-    .replaceAll('\0', '')
-    .replace(/\r\n?/g, '\n')
-    .trimStart()
-    .replace(/^sep=.\n/, '');
+  const head = await headText(file, source);
+  return (jsonFileNames.test(file) ? head : tableStart(head, { ...source, file }).body).trimStart();
 }
 
 function lacksHeader(head: string, { of }: AnnotationSource): boolean {

@@ -28,10 +28,10 @@ test('kpt_names in data.yaml may be a single list or one list per class', () => 
 test('an unparsable class list file is rejected with the error location', () => {
   const code = 'DataInvalid';
   assert.throws(() => listIn('names: [cat'), { code, message: /^data\.yaml .*YAML: [^\n]+$/ });
-  assert.throws(() => listIn('\x1f\x8b\b\0'), { code, message: /^data\.yaml: .*gzip.*class names/ });
+  assert.throws(() => listIn('\x1f\x8b\b\0'), { code, message: /^data\.yaml: .*gzip.*YAML/ });
   assert.throws(() => listIn('cat\nKäfer\n', 'classes.txt'), {
     code,
-    message: /^classes\.txt:2: .*UTF-8.*class names/,
+    message: /^classes\.txt: .*UTF-8.*class names/,
   });
 });
 

@@ -2,10 +2,11 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { requireText } from '@thaw/common/text/decode-text.ts';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { nullIfMissing, readFile } from '../../../storage/mounts.ts';
-import { requireText } from '../../records/read-text.ts';
+import { datasetFile, type Encoding, yamlText } from '../../records/read-text.ts';
 import { depthOf } from '../../shared/path-parts.ts';
 import type { AnnotationSource, ListedSkeleton } from '../listed-image.ts';
 
@@ -32,11 +33,11 @@ const yamlSchema = z.object({
 
 /** Files that may list the classes, the most likely first. */
 const listNames = [
-  /^data\.ya?ml$/,
-  /^(classes|class_?names|labels)\.txt$/,
-  /^[^/]*\.names$/,
-  /^_classes\.csv$/,
-  /\.ya?ml$/,
+  /^data\.ya?ml$/i,
+  /^(classes|class_?names|labels)\.txt$/i,
+  /^[^/]*\.names$/i,
+  /^_classes\.csv$/i,
+  /\.ya?ml$/i,
   /^_darknet\.labels$/,
 ];
 
@@ -44,37 +45,38 @@ export function isClassList(file: string): boolean {
   return listNames.some((name) => name.test(path.posix.basename(file)));
 }
 
-type Folder = Pick<AnnotationSource, 'root' | 'files' | 'named'>;
+type Folder = Pick<AnnotationSource, 'root' | 'files' | 'named' | 'encoding'>;
 
 /**
  * Returns a folder's class list, or null. Also searches the parent folder, because the folder may be a single split.
  * Throws DataInvalid.
  */
-export async function findClassList({ root, files, named }: Folder): Promise<ClassList | null> {
-  const explicitList = named === undefined ? null : await readClassList(named);
+export async function findClassList(folder: Folder): Promise<ClassList | null> {
+  const { root, files, named } = folder;
+  const explicitList = named === undefined ? null : await readClassList(named, folder);
   if (explicitList) return explicitList;
   for (const name of listNames) {
     const found = files.filter((file) => name.test(path.posix.basename(file))).sort((a, b) => depthOf(a) - depthOf(b));
     const above = ['data.yaml', 'classes.txt'].filter((one) => name.test(one)).map((one) => path.join('..', one));
     for (const file of [...found, ...above]) {
-      const list = await readClassList(path.join(root, file));
+      const list = await readClassList(path.join(root, file), folder);
       if (list) return list;
     }
   }
   return null;
 }
 
-async function readClassList(file: string): Promise<ClassList | null> {
+async function readClassList(file: string, source: Encoding): Promise<ClassList | null> {
   const bytes = await readFile(file).catch(nullIfMissing);
-  return bytes && classListIn(bytes, file);
+  return bytes && classListIn(bytes, file, source);
 }
 
 /** Parses a class list file; null if it lists no classes. Throws DataInvalid. */
-export function classListIn(bytes: Uint8Array, file: string): ClassList | null {
-  const text = requireText(bytes, file, 'class names in UTF-8');
-  if (/\.ya?ml$/.test(file)) return yamlList(text, file);
+export function classListIn(bytes: Uint8Array, file: string, source: Encoding = {}): ClassList | null {
+  if (/\.ya?ml$/i.test(file)) return yamlList(yamlText(bytes, file), file);
+  const text = requireText(bytes, datasetFile(file, source, 'class names'));
   const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
-  if (file.endsWith('.csv')) return { file, names: numberedNames(lines) };
+  if (/\.csv$/i.test(file)) return { file, names: numberedNames(lines) };
   while (lines.at(-1) === '') lines.pop();
   return lines.length === 0 ? null : { file, names: lines };
 }

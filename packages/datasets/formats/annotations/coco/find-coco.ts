@@ -44,8 +44,10 @@ const cocoWriter: LabelWriter = {
 };
 
 /** Common names of object annotation files. COCO also has caption files and keypoint files. */
-const knownName = /(^|\/)(instances_[^/]*|_annotations\.coco|result)\.json$/;
-const keypointsFileName = /(^|\/)person_keypoints_[^/]*\.json$/;
+const knownName = /(^|\/)(instances_[^/]*|_annotations\.coco|result)\.json$/i;
+/** Names that no other format uses, unlike Label Studio's result.json. */
+const cocoOnlyName = /(^|\/)(instances_[^/]*|_annotations\.coco)\.json$/i;
+const keypointsFileName = /(^|\/)person_keypoints_[^/]*\.json$/i;
 
 export const coco = annotationFormat('COCO', [cocoWriter, boxTasks], async (source) => {
   if (/\.(xml|[ct]sv|jsonl|ndjson|parquet)$/i.test(source.only ?? '')) return null;
@@ -54,14 +56,15 @@ export const coco = annotationFormat('COCO', [cocoWriter, boxTasks], async (sour
   const lists: CocoFile[] = [];
   for (const name of names) {
     const file = path.join(source.root, name);
-    const json = await openJson(file);
+    const json = await openJson(file, source);
+    if (cocoOnlyName.test(name)) json.requireObject();
     const isCoco = json.fields().has('images') && json.fields().has('annotations');
     if (isCoco || source.only !== undefined)
       lists.push({
         file,
         json,
         source,
-        set: splitOfPath(`${name.replace(/\.json$/, '')}/-`),
+        set: splitOfPath(`${name.replace(/\.json$/i, '')}/-`),
         ...imageFolders(name, source),
       });
   }
@@ -80,7 +83,7 @@ export const coco = annotationFormat('COCO', [cocoWriter, boxTasks], async (sour
 
 /** Returns the candidate COCO files. A JSON file that is paired with an image belongs to LabelMe. */
 function candidateFiles({ files, images, wanted }: AnnotationSource): readonly string[] {
-  const all = files.filter((file) => file.endsWith('.json'));
+  const all = files.filter((file) => /\.json$/i.test(file));
   const withPoints = wanted === 'points' ? all.filter((file) => keypointsFileName.test(file)) : [];
   const known = withPoints.length > 0 ? withPoints : all.filter((file) => knownName.test(file));
   return known.length > 0 ? known : pairFiles(images, all).lost.slice(0, openedMax);
@@ -90,7 +93,7 @@ function candidateFiles({ files, images, wanted }: AnnotationSource): readonly s
 function imageFolders(name: string, { root, images }: AnnotationSource): Pick<CocoFile, 'folders' | 'others'> {
   const folder = path.dirname(path.join(root, name));
   const above = /^(annotations|labels)$/i.test(path.basename(folder)) ? path.dirname(folder) : folder;
-  const subset = path.basename(name, '.json').replace(/^(instances|person_keypoints)_/, '');
+  const subset = path.parse(name).name.replace(/^(instances|person_keypoints)_/, '');
   const folders = [
     folder,
     path.join(above, 'images', subset),

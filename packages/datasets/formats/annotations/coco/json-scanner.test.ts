@@ -43,7 +43,7 @@ test('the JSON scanner accepts UTF-8 with a BOM and UTF-16, but rejects Latin-1'
     const [start, end] = json.fields().get('name') ?? [0, 0];
     assert.equal(json.parse(start, end, 'the name'), 'Zoë');
   }
-  const message = /latin\.json:2: .*UTF-8.*expected JSON/;
+  const message = /latin\.json: .*UTF-8.*expected JSON/;
   await assert.rejects(openJson(`${root}/latin.json`), { code: 'DataInvalid', message });
 });
 
@@ -58,11 +58,11 @@ test('the JSON scanner reports a missing key or value with its byte offset', asy
   await assert.rejects(openJson(gone), { code: 'SourceNotFound', message: `${gone} cannot be read (ENOENT)` });
 });
 
-test('the JSON scanner can read a UTF-16 file without a BOM', async (context) => {
-  const root = await folderWith(context, { 'a.json': Buffer.from('{"id": 12 }', 'utf16le') });
-  const json = await openJson(`${root}/a.json`);
+test('the JSON scanner reads a file in the declared encoding', async (context) => {
+  const root = await folderWith(context, { 'a.json': Buffer.from('{"id": "Zoë" }', 'latin1') });
+  const json = await openJson(`${root}/a.json`, { encoding: 'windows-1252' });
   const [start, end] = json.fields().get('id') ?? [0, 0];
-  assert.equal(json.slice(start, end), '12');
+  assert.equal(json.parse(start, end, 'the id'), 'Zoë');
 });
 
 test('the JSON scanner rejects a gzip file or a file of 2 GiB', async (context) => {

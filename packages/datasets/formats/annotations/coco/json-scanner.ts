@@ -1,11 +1,11 @@
 // Scans JSON without building objects: annotation files can have hundreds of megabytes, of which each image needs only
 // a few lines. Values are addressed by half-open byte ranges, and are validated only when they are parsed.
 
-import { isUtf8 } from 'node:buffer';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { pieceDecoder, type TextFile } from '@thaw/common/text/decode-text.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { readFile } from '../../../storage/mounts.ts';
-import { requireText } from '../../records/read-text.ts';
+import { datasetFile, type Encoding } from '../../records/read-text.ts';
 import { structureIn } from '../../shared/cell-values.ts';
 
 const [quote, backslash, comma, openList, closeList, openObject, closeObject] = Buffer.from('"\\,[]{}');
@@ -35,6 +35,14 @@ export class JsonScanner {
       fields.set(String(this.parse(key, keyEnd, 'a key')), [value, end]);
     });
     return fields;
+  }
+
+  /** Throws DataInvalid unless the document starts with an object. */
+  requireObject(): void {
+    const start = this.#spaceEnd(0);
+    if (this.#bytes[start] === openObject) return;
+    const [line] = this.#bytes.toString('utf8', start, start + previewBytes).split(/[\r\n]/, 1);
+    this.#refuse(`the file starts with "${line}"; expected a JSON object, with nothing before its "{"`);
   }
 
   /** Returns the top-level fields for accounting. A long value is represented by its start. */
@@ -72,7 +80,7 @@ export class JsonScanner {
     try {
       return JSON.parse(this.#bytes.toString('utf8', start, end));
     } catch (cause) {
-      return this.#refuse(`${what} is not valid JSON: ${cause instanceof Error ? cause.message : cause}`);
+      return this.#refuse(`${what} is not valid JSON: ${(cause as Error).message.replace(/\s+/g, ' ')}`);
     }
   }
 
@@ -128,6 +136,7 @@ export class JsonScanner {
   }
 
   #cutShort(): never {
+    if (this.#bytes.length === 0) return this.#refuse('the file is empty; expected JSON');
     return this.#refuse('the file is truncated: it ends inside an object or array');
   }
 }
@@ -136,15 +145,29 @@ export class JsonScanner {
 const fileBytesMax = 2 ** 31 - 1;
 
 /** Opens a JSON file. Throws SourceNotFound or DataInvalid. */
-export async function openJson(file: string): Promise<JsonScanner> {
+export async function openJson(file: string, source: Encoding = {}): Promise<JsonScanner> {
   const bytes = await readFile(file).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code !== 'ERR_FS_FILE_TOO_LARGE')
       throw new ThawError('SourceNotFound', `${file} cannot be read (${cause.code})`, { cause });
     const expected = `expected at most ${bytesText(fileBytesMax)}: split it into several files`;
     throw new ThawError('DataInvalid', `${file}: the file is too large; ${expected}`, { cause });
   });
-  const hasBom = bytes[0] === 0xef;
-  // A zero byte indicates UTF-16 or a binary file.
-  if (isUtf8(bytes) && bytes[1] !== 0) return new JsonScanner(hasBom ? bytes.subarray(3) : bytes, file);
-  return new JsonScanner(Buffer.from(requireText(bytes, file, 'JSON in UTF-8')), file);
+  return new JsonScanner(asUtf8(bytes, datasetFile(file, source, 'JSON')), file);
+}
+
+const pieceBytes = 2 ** 24;
+
+/** Decodes in pieces, because the file may exceed the longest string. Unchanged pieces are not copied. */
+function asUtf8(bytes: Buffer, file: TextFile): Buffer {
+  const decode = pieceDecoder(file);
+  const changed: Buffer[] = [];
+  let unchangedBytes = 0;
+  for (let at = 0; at < bytes.length; at += pieceBytes) {
+    const piece = Buffer.from(decode(bytes.subarray(at, at + pieceBytes), at + pieceBytes >= bytes.length));
+    const original = bytes.subarray(unchangedBytes, unchangedBytes + piece.length);
+    if (changed.length === 0 && piece.equals(original)) unchangedBytes += piece.length;
+    else changed.push(piece);
+  }
+  const start = bytes.subarray(0, unchangedBytes);
+  return changed.length === 0 ? start : Buffer.concat([start, ...changed]);
 }

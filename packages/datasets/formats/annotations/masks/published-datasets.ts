@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import { background } from '@thaw/common/labels/label.ts';
-import { readFile } from '../../../storage/mounts.ts';
+import { textOf } from '../../records/read-text.ts';
 import { findClassList } from '../classes/class-list.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 import { white } from './legend/binary-masks.ts';
@@ -59,12 +59,14 @@ function cityscapes({ images }: AnnotationSource): PublishedDataset | undefined 
 }
 
 /** The scene parsing benchmark, ADEChallengeData2016. Its class list has three columns of statistics. */
-async function ade20k({ root, files, ledger }: AnnotationSource): Promise<PublishedDataset | undefined> {
+async function ade20k({ root, files, ledger, encoding }: AnnotationSource): Promise<PublishedDataset | undefined> {
   const list = files.find((file) => path.posix.basename(file) === 'objectInfo150.txt');
   if (list === undefined) return undefined;
   const file = path.join(root, list);
   const classes: (string | null)[] = [null];
-  const rows = String(await readFile(file)).matchAll(/^(\d{1,3})(?:[ \t]+[\d.]+){3}[ \t]+(.*\S)/gm);
+  const rows = (await textOf(file, { encoding }, 'class names')).matchAll(
+    /^(\d{1,3})(?:[ \t]+[\d.]+){3}[ \t]+(.*\S)/gm,
+  );
   for (const [, index, synonyms = ''] of rows) {
     const [name = ''] = synonyms.split(/[,;]/);
     classes[Number(index)] = classes.includes(name) ? synonyms : name;

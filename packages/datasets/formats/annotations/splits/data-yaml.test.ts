@@ -127,7 +127,8 @@ test('the keys valid and test in data.yaml define the validation and test splits
     { set: 'validation', location: `${root}/a`, isFolder: true },
     { set: 'test', location: `${root}/b.txt`, isFolder: false },
   ]);
-  for (const yaml of ['train: [a', 'train: a\0']) assert.deepEqual(await placesIn(yaml), []);
+  assert.deepEqual(await placesIn('train: [a'), []);
+  await assert.rejects(placesIn('train: a\0'), { code: 'DataInvalid', message: /data\.yaml:1: / });
 });
 
 test('a subfolder of a YOLO dataset inherits the class names in data.yaml, but not the splits', async (context) => {

@@ -6,11 +6,11 @@ import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { escapesFolder } from '@thaw/common/system/leads-out.ts';
-import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { kindOf, readFile } from '../../../storage/mounts.ts';
 import type { InputLedger } from '../../accounting/input-ledger.ts';
+import { yamlText } from '../../records/read-text.ts';
 
 export interface SplitPath {
   readonly set: SplitName;
@@ -96,8 +96,7 @@ export async function accountForYaml(file: string, splitFiles: readonly string[]
 }
 
 async function openYaml(file: string): Promise<DataYaml | undefined> {
-  const content = decodeText(await readFile(file));
-  if (typeof content !== 'string') return undefined;
+  const content = yamlText(await readFile(file), file);
   try {
     return schema.safeParse(parse(content)).data;
   } catch {

@@ -3,8 +3,7 @@
 
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { readFile } from '../../../storage/mounts.ts';
+import { type Encoding, textOf } from '../../records/read-text.ts';
 import { splitNamed } from '../../shared/split-names.ts';
 import type { AnnotationSource } from '../listed-image.ts';
 import { commonSplitOfPath, splitOfPath } from '../pair-files.ts';
@@ -41,14 +40,15 @@ interface SplitInputs {
   readonly splitPaths?: readonly SplitPath[];
 }
 
-type Source = Pick<AnnotationSource, 'root' | 'files' | 'wanted'>;
+type Source = Pick<AnnotationSource, 'root' | 'files' | 'wanted' | 'encoding'>;
 
 export async function readImageSets(
   source: Source,
   { images, splitPaths: paths = [] }: SplitInputs,
 ): Promise<ImageSets> {
   const named = paths.filter(({ isFolder }) => !isFolder);
-  const lists = paths.length === 0 ? await splitFilesIn(source) : await Promise.all(named.map(readSplitFile));
+  const lists =
+    paths.length === 0 ? await splitFilesIn(source) : await Promise.all(named.map((one) => readSplitFile(one, source)));
   const listed = new ListedNames(lists.length === 0 ? [] : images);
   for (const { folder, set, lines } of lists) for (const line of lines) listed.add(line, { folder, set });
   const folders = paths
@@ -74,10 +74,11 @@ export async function readImageSets(
 }
 
 /** Matches split files, but not Pascal VOC's per-class files such as cat_train.txt. */
-const vocSplitFiles = /^(?:(.+)\/)?ImageSets\/(?:(\w+)\/)?(?!.*_(?:train|val|trainval|test)\.txt$)([^/]+)\.txt$/;
-const plainSplitFiles = /^(?:(.+)\/)?()([A-Za-z]+)\.txt$/;
+const vocSplitFiles = /^(?:(.+)\/)?ImageSets\/(?:(\w+)\/)?(?!.*_(?:train|val|trainval|test)\.txt$)([^/]+)\.txt$/i;
+const plainSplitFiles = /^(?:(.+)\/)?()([A-Za-z]+)\.txt$/i;
 
-async function splitFilesIn({ root, files, wanted }: Source): Promise<SplitFile[]> {
+async function splitFilesIn(source: Source): Promise<SplitFile[]> {
+  const { root, files, wanted } = source;
   const kind = wanted === 'masks' ? 'Segmentation' : 'Main';
   const lists = files.flatMap((file) => {
     const [, folder = '', of, name] = vocSplitFiles.exec(file) ?? plainSplitFiles.exec(file) ?? [];
@@ -89,18 +90,16 @@ async function splitFilesIn({ root, files, wanted }: Source): Promise<SplitFile[
   const taskLists = lists.filter(({ of }) => of === kind);
   const read = (taskLists.length > 0 ? taskLists : lists).map(async ({ file, folder, set }) => {
     const location = path.join(root, file);
-    return { location, folder, set, lines: await linesIn(location) };
+    return { location, folder, set, lines: await linesIn(location, source) };
   });
   return Promise.all(read);
 }
 
-async function readSplitFile({ location, set }: SplitPath): Promise<SplitFile> {
-  return { location, folder: '', set, lines: await linesIn(location) };
+async function readSplitFile({ location, set }: SplitPath, source: Encoding): Promise<SplitFile> {
+  return { location, folder: '', set, lines: await linesIn(location, source) };
 }
 
-async function linesIn(file: string): Promise<string[]> {
-  const bytes = await readFile(file);
-  const text = decodeText(bytes);
-  const lines = (typeof text === 'string' ? text : bytes.toString()).split(/\r?\n/).map((line) => line.trim());
+async function linesIn(file: string, source: Encoding): Promise<string[]> {
+  const lines = (await textOf(file, source, 'a list of images')).split('\n').map((line) => line.trim());
   return lines.filter((line) => line !== '');
 }

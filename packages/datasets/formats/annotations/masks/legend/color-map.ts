@@ -1,7 +1,7 @@
 // Reads labelmap.txt, CVAT's map from mask colors to classes.
 
 import path from 'node:path';
-import { readFile } from '../../../../storage/mounts.ts';
+import { textOf } from '../../../records/read-text.ts';
 import type { AnnotationSource } from '../../listed-image.ts';
 import type { PngValues } from '../png-values.ts';
 import { vocColor, voidColor } from '../voc-colors.ts';
@@ -22,13 +22,13 @@ export function colorMapFile({ files }: Pick<AnnotationSource, 'files'>): string
 }
 
 /** Parses CVAT's color map, which has one `name:r,g,b::` line per class, in class index order. */
-export async function readColorMap({ root, files }: AnnotationSource): Promise<ColorMap | null> {
+export async function readColorMap({ root, files, encoding }: AnnotationSource): Promise<ColorMap | null> {
   const name = colorMapFile({ files });
   if (name === undefined) return null;
   const file = path.join(root, name);
   const names: string[] = [];
   const byColor = new Map<number, string>();
-  for (const line of String(await readFile(file)).split(/\r?\n/)) {
+  for (const line of (await textOf(file, { encoding }, 'a color map')).split('\n')) {
     const [, label, red, green, blue] = /^(?!#)(.+?):(?:(\d+),(\d+),(\d+))?:/.exec(line) ?? [];
     if (label === undefined) continue;
     const color =
