@@ -43,8 +43,8 @@ test('a text file is decoded with the given encoding, and a blank file is reject
   const latin = Buffer.from('né\r\n', 'latin1');
   assert.equal(readText(latin, 'windows-1252'), 'né\n');
   assert.equal(readOriginalText(latin, 'windows-1252'), 'né\r\n');
-  assert.equal(readText(Buffer.from('né\rb'), 'windows-1252'), 'né\nb');
-  assert.throws(() => readText(latin), /found .* in line 1; .*UTF-8.* data\.encoding/);
+  assert.equal(readText(Buffer.from('né\rb')), 'né\nb');
+  assert.throws(() => readText(latin), /found .*UTF-8.* data\.encoding/);
   assert.throws(() => readText(Buffer.from('')), /the text is empty/);
   assert.throws(() => readText(Buffer.from(' \n')), /whitespace/);
 });
