@@ -4,15 +4,13 @@ import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decisiveFields } from '@thaw/job/job-digest.ts';
-import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
 import { readJobMarker, stateOf } from '@thaw/results/output-folder/claim-folder.ts';
 import { readSavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import type { Report } from '@thaw/results/report.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { readEventLines } from '@thaw/results/run-files.ts';
+import { readRunSummary } from '@thaw/results/run-files.ts';
 import { sweepFiles } from '@thaw/results/sweep-files.ts';
 import { readTrainedSamples } from '@thaw/results/trained-samples.ts';
-import { validatedEpoch } from '@thaw/results/validated-epoch.ts';
 import { ranked, type Trial } from '@thaw/sweep/compare-trials.ts';
 import type { Settings } from '@thaw/sweep/schema.ts';
 import { isLowerBetter } from '@thaw/tasks/tasks.ts';
@@ -84,10 +82,6 @@ export async function shareValidationSet(runs: readonly StoredRun[]): Promise<bo
   return records.every((record) => record && record.validationDigest === records[0]?.validationDigest);
 }
 
-async function eventsIn(folder: string): Promise<readonly JobEvent[]> {
-  return newEvents(await readEventLines(resultFiles(folder).events), 0).map(({ event }) => event);
-}
-
 /** Prepares runs for comparison, best first if they are ranked. `page` is the folder that the page will be written to. */
 export async function comparedRuns(
   runs: readonly StoredRun[],
@@ -98,7 +92,7 @@ export async function comparedRuns(
   const settings = differences(runs);
   const compared = await Promise.all(
     runs.map(async ({ folder, name, state, report }, index): Promise<ComparedRun> => {
-      const { curve, seconds } = historyOf(await eventsIn(folder), metric);
+      const { curve, seconds } = await readCurve(folder, metric);
       return {
         name: runs.some((one) => one.folder !== folder && one.name === name) ? path.basename(folder) : name,
         state,
@@ -133,7 +127,7 @@ export async function comparedTrials({ out, page, record }: SweepLocation): Prom
   return Promise.all(
     [...judged, ...others].map(async (trial): Promise<ComparedRun> => {
       const folder = sweepFiles(out).trial(trial.number);
-      const { curve } = historyOf(await eventsIn(folder), metric);
+      const { curve } = await readCurve(folder, metric);
       const last = trial.standings.at(-1);
       return {
         name: `trial ${trial.number}`,
@@ -157,15 +151,14 @@ function stateText({ state, number, failure }: Trial, winner: number | null): st
   return { running: 'running', paused: 'stopped early', trained: 'trained' }[state];
 }
 
-function historyOf(events: readonly JobEvent[], metric: string) {
-  const evaluated = new Map<number, number>();
-  for (const { epoch, validation } of events.map(validatedEpoch).filter((judged) => judged !== null)) {
-    const value = (validation as Readonly<Record<string, unknown>> | null)?.[metric];
-    if (typeof value === 'number') evaluated.set(epoch, value);
-  }
-  const curve = [...evaluated].map(([epoch, y]) => ({ x: epoch + 1, y })).toSorted((a, b) => a.x - b.x);
-  const [first, last] = [events[0], events.at(-1)];
-  return { curve, seconds: first && last ? (Date.parse(last.at) - Date.parse(first.at)) / 1000 : 0 };
+async function readCurve(folder: string, metric: string) {
+  const { validated, firstEvent: first, lastEvent: last } = await readRunSummary(resultFiles(folder).events);
+  const points = [...validated.values()].flatMap(({ epoch, validation }) => {
+    const y = validation?.[metric];
+    return typeof y === 'number' ? [{ x: epoch + 1, y }] : [];
+  });
+  const seconds = first && last ? (Date.parse(last.at) - Date.parse(first.at)) / 1000 : 0;
+  return { curve: points.sort((a, b) => a.x - b.x), seconds };
 }
 
 function bestOf(curve: readonly { readonly y: number }[], metric: string): number | null {

@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobEvent } from '@thaw/results/job-event.ts';
+import { summarize } from '@thaw/results/run-summary.ts';
 import { trialProgress } from './run-trial.ts';
 
 const shape = { sharedStages: 1, sharedEpochs: 2, epochs: 4, order: [], early: [], metric: 'accuracy' };
 const figures = (accuracy: number) => ({ validation: { loss: 1, accuracy, count: 9 } });
 const head = { kind: 'stageReused', stage: 0, epochs: 2, lastEpoch: 1, bestEpoch: 1, ...figures(0.9) };
 const progress = (...events: readonly object[]) =>
-  trialProgress([{ kind: 'jobStarted', stages: ['head', 'all'] }, head, ...events] as unknown as JobEvent[], shape);
+  trialProgress(
+    summarize([{ kind: 'jobStarted', stages: ['head', 'all'] }, head, ...events] as unknown as JobEvent[]),
+    shape,
+  );
 
 test("a trial's progress is counted in epochs since the end of the stages it shares with other trials", () => {
   assert.deepEqual(progress(), { standing: null, isTrained: false });

@@ -5,11 +5,10 @@ import { existsSync } from 'node:fs';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/job/job-plan.ts';
 import { parseJobFile } from '@thaw/job/parse.ts';
-import { type JobEvent, newEvents } from '@thaw/results/job-event.ts';
 import { readSavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { readEventLines } from '@thaw/results/run-files.ts';
-import { type ValidatedEpoch, validatedEpoch } from '@thaw/results/validated-epoch.ts';
+import { readRunSummary } from '@thaw/results/run-files.ts';
+import type { RunSummary } from '@thaw/results/run-summary.ts';
 import type { SweepShape } from '@thaw/sweep/cost.ts';
 import { progressOf, type TrialProgress } from '@thaw/sweep/trial-progress.ts';
 import { readJobText } from '@thaw/terminal/command/options.ts';
@@ -43,8 +42,7 @@ export interface TrialOutcome extends TrialProgress {
 export async function runTrial(trial: TrialRun): Promise<TrialOutcome> {
   const { out, shape } = trial;
   const ending = await startOrResume(trial).catch((thrown: unknown) => refused(toThawError(thrown), ''));
-  const events = newEvents(await readEventLines(resultFiles(out).events), 0).map(({ event }) => event);
-  return { ending, ...trialProgress(events, shape) };
+  return { ending, ...trialProgress(await readRunSummary(resultFiles(out).events), shape) };
 }
 
 async function startOrResume({
@@ -114,29 +112,9 @@ const noOptions: RunOptions = {
   detach: false,
 };
 
-/** Derives the progress and validation metric of a paused or finished trial from its events. */
-export function trialProgress(events: readonly JobEvent[], { sharedStages, metric }: SweepShape): TrialProgress {
-  // A resumed run reevaluates its last epoch, with the same metrics.
-  const validatedEpochs = new Map<number, ValidatedEpoch>();
-  const ended = new Set<number>();
-  /** Maps each completed epoch to its stage, including epochs reused from another run. */
-  const done = new Map<number, number>();
-  let stages = Number.POSITIVE_INFINITY;
-  for (const event of events) {
-    if (event.kind === 'jobStarted') stages = event.stages.length;
-    // A fallback stage is not among those that the job starts with.
-    if (event.kind === 'stageStarted') stages = Math.max(stages, event.stage + 1);
-    if (event.kind === 'stageEnded' || event.kind === 'stageReused') ended.add(event.stage);
-    if (event.kind === 'stageReused' || event.kind === 'stageContinued') {
-      for (let back = 0; back < event.epochs; back++) done.set(event.lastEpoch - back, event.stage);
-    }
-    const validated = validatedEpoch(event);
-    if (validated) {
-      validatedEpochs.set(validated.epoch, validated);
-      done.set(validated.epoch, validated.stage);
-    }
-  }
-  const counted = [...validatedEpochs.values()].filter(({ stage }) => stage >= sharedStages);
-  const epochs = [...done.values()].filter((stage) => stage >= sharedStages).length;
-  return progressOf({ judged: counted, epochs, isTrained: ended.size >= stages, metric });
+/** Derives the progress and validation metric of a paused or finished trial from its run's summary. */
+export function trialProgress(run: RunSummary, { sharedStages, metric }: SweepShape): TrialProgress {
+  const judged = [...run.validated.values()].filter(({ stage }) => stage >= sharedStages);
+  const isTrained = run.endedStages.size >= Math.max(run.stagesTotal, run.furthestStage + 1);
+  return progressOf({ judged, epochs: judged.length, isTrained, metric });
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
-import { epochInStage } from '@thaw/results/observed-run.ts';
+import { epochInStage } from '@thaw/results/epoch-numbers.ts';
 import { foldUpdate, lossesMax } from './fold-update.ts';
 import { overTheWire, simulateRun } from './testing/simulated-run.ts';
 import { initialViewState, type ViewState } from './view-state.ts';

@@ -4,7 +4,7 @@ import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import { newEvents } from '@thaw/results/job-event.ts';
-import { observeEvent } from '@thaw/results/observed-run.ts';
+import { addEvent, copySummary } from '@thaw/results/run-summary.ts';
 import { type HistoryEntry, headingOf, historyOf } from './history.ts';
 import type { ViewState } from './view-state.ts';
 
@@ -17,9 +17,11 @@ export function foldUpdate(
   update: JobUpdate__Output,
 ): { readonly state: ViewState; readonly history: readonly HistoryEntry[] } {
   const history: HistoryEntry[] = [];
-  let next = state;
-  for (const { event } of newEvents(update.events, state.sequence)) {
-    next = { ...observeEvent(next, event), sequence: event.sequence };
+  const events = newEvents(update.events, state.sequence);
+  let next = events.length > 0 ? copySummary(state) : state;
+  for (const { event } of events) {
+    addEvent(next, event);
+    next = { ...next, sequence: event.sequence };
     if (event.kind === 'epochEvaluated' && event.stage !== next.headedStage) {
       history.push(headingOf(event, next));
       next = { ...next, headedStage: event.stage };

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { JobEvent } from '@thaw/results/job-event.ts';
-import type { ObservedRun } from '@thaw/results/observed-run.ts';
+import type { RunSummary } from '@thaw/results/run-summary.ts';
 import { metricRules } from '@thaw/tasks/tasks.ts';
 import { paint } from '@thaw/terminal/styled-line.ts';
 import { goldenFile } from '../../test/support/golden.ts';
@@ -174,8 +174,10 @@ it('the epoch table right-aligns every metric name with its values', () => {
       kind: 'epochTrained',
       seconds: 3,
       ...event.validation,
-    } as unknown as ObservedRun['trained'];
-    const [heading, row] = [headingOf, historyOf].map((make) => textOf(make(event, { ...view, trained })));
+    } as unknown as NonNullable<RunSummary['latest']['epochTrained']>;
+    const [heading, row] = [headingOf, historyOf].map((make) =>
+      textOf(make(event, { ...view, latest: { epochTrained: trained } })),
+    );
     const ends = [...(heading ?? '').matchAll(new RegExp(`${title}(?= )`, 'g'))].map((at) => at.index + title.length);
     const figures = [...(row ?? '').matchAll(/0\.2000 +\S+( %)?/g)].map((at) => at.index + at[0].length);
     assert.deepEqual([ends.length, ends], [2, figures], name);
@@ -194,8 +196,13 @@ it('the epoch table shows fewer columns in a narrower terminal', () => {
   const retention = { accuracy: 0.875, loss: 0.4, drop: 0.025 };
   const event = { ...evaluated(1, { loss: 0.2, accuracy: 0.9, count: 500 }), retention } as Evaluated;
   const textAt = (width: number, epoch = 1, best = true): string => {
-    const trained = { epoch, loss: 0.3, accuracy: 0.8, seconds: 3 } as unknown as ObservedRun['trained'];
-    const entry = historyOf({ ...event, best }, { ...initialViewState({ monotonic: 0, wall: run.began }), trained });
+    const trained = { epoch, loss: 0.3, accuracy: 0.8, seconds: 3 } as unknown as NonNullable<
+      RunSummary['latest']['epochTrained']
+    >;
+    const entry = historyOf(
+      { ...event, best },
+      { ...initialViewState({ monotonic: 0, wall: run.began }), latest: { epochTrained: trained } },
+    );
     return paint(historyLines(entry as HistoryEntry, width).flat(), false)
       .replaceAll(/ +/g, ' ')
       .trim();

@@ -2,10 +2,10 @@
 // Only the plain view prints `minor` events, which the live block already reflects.
 
 import { durationText, secondsText } from '@thaw/common/text/number-text.ts';
+import { epochInStage, stageOf } from '@thaw/results/epoch-numbers.ts';
 import { eventText, isMinor, retentionText } from '@thaw/results/event-text.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
 import { mainMetric } from '@thaw/results/metric-text.ts';
-import { epochInStage, stageOf } from '@thaw/results/observed-run.ts';
 import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
 import { mainCell, metricCells } from '@thaw/terminal/metric-cells.ts';
 import { fitLine, type Line, line, type Style, span } from '@thaw/terminal/styled-line.ts';
@@ -72,7 +72,7 @@ export type Evaluated = Extract<JobEvent, { readonly kind: 'epochEvaluated' }>;
 
 /** Returns the heading variants, which match the widths of the evaluation lines. */
 function headingVariants({ epoch, validation, retention }: Evaluated, state: ViewState): Line[] {
-  const { trained } = state;
+  const { epochTrained: trained } = state.latest;
   const monitored = stageOf(state, epoch)?.metric;
   // A long metric title also uses the space above the split name and the loss.
   const titles = (set: object, width: number): string => {
@@ -109,7 +109,7 @@ function evaluatedVariants({ epoch, validation, best, retention }: Evaluated, st
   const head = [span(`epoch ${number} `), span(best ? 'best' : '    ', 'good')];
   const monitored = stageOf(state, epoch)?.metric;
   const validated = metricCells(validation, monitored);
-  const { trained } = state;
+  const { epochTrained: trained } = state.latest;
   const trainMetrics = trained?.epoch === epoch ? trained : null;
   const train = (trainMetrics ? metricCells(trainMetrics, monitored) : '').padStart(14);
   const took = trainMetrics ? secondsText(trainMetrics.seconds).padStart(8) : '';

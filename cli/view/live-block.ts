@@ -14,8 +14,8 @@ import {
   percentDone,
   trainersExpected,
 } from '@thaw/results/describe-phase.ts';
+import { epochInStage } from '@thaw/results/epoch-numbers.ts';
 import { metricsOfSplit } from '@thaw/results/metric-text.ts';
-import { epochInStage } from '@thaw/results/observed-run.ts';
 import { plainText, wrapText } from '@thaw/terminal/display-width.ts';
 import { lossCell, mainCell, metricCells, titledCells } from '@thaw/terminal/metric-cells.ts';
 import { fitLine, type Line, line, lineWidth, type Span, span } from '@thaw/terminal/styled-line.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { epochInStage } from '@thaw/results/epoch-numbers.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
-import { epochInStage } from '@thaw/results/observed-run.ts';
 import { paint } from '@thaw/terminal/styled-line.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';

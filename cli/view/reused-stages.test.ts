@@ -5,7 +5,7 @@ import { it } from 'node:test';
 import { jobProgress, jobStatus } from '@thaw/coordinator/core/progress/status.ts';
 import { eventLine } from '@thaw/coordinator/core/state/event-log.ts';
 import { aPlan, aStage, JobDriver } from '@thaw/coordinator/testing/builders.ts';
-import { epochInStage } from '@thaw/results/observed-run.ts';
+import { epochInStage } from '@thaw/results/epoch-numbers.ts';
 import { paint } from '@thaw/terminal/styled-line.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';

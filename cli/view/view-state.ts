@@ -2,9 +2,9 @@
 // losses and bad samples).
 
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
-import { emptyObservedRun, type ObservedRun } from '@thaw/results/observed-run.ts';
+import { type RunSummary, summarize } from '@thaw/results/run-summary.ts';
 
-export interface ViewState extends ObservedRun {
+export interface ViewState extends RunSummary {
   /** Start time of the command on both clocks, in milliseconds. */
   readonly began: { readonly monotonic: number; readonly wall: number };
   /** The current startup step, shown until the first status arrives. */
@@ -24,7 +24,7 @@ export interface ViewState extends ObservedRun {
 
 export function initialViewState(began: ViewState['began']): ViewState {
   return {
-    ...emptyObservedRun,
+    ...summarize(),
     began,
     starting: '',
     status: null,

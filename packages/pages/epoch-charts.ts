@@ -3,12 +3,12 @@
 
 import { shortText } from '@thaw/common/text/number-text.ts';
 import { mainMetric, namedMetricsIn } from '@thaw/results/metric-text.ts';
+import type { EpochMetrics } from '@thaw/results/run-summary.ts';
 import type { ClassifierMetrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { legend } from './chart/legend.ts';
 import { type Band, type LineChart, lineChart, type Series } from './chart/line-chart.ts';
 import type { Point } from './chart/thin-points.ts';
 import { type Markup, markup } from './markup.ts';
-import type { EpochMetrics } from './run-history.ts';
 
 export interface ChartedRun {
   readonly epochs: readonly EpochMetrics[];

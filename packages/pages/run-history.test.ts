@@ -3,15 +3,17 @@ import { it } from 'node:test';
 import { epochRecordsPerStageMax } from '@thaw/coordinator/core/stages/epoch-history.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { someRun } from '@thaw/coordinator/testing/some-page-data.ts';
-import { loggedEpochs, runHistory } from './run-history.ts';
+import type { JobEvent } from '@thaw/results/job-event.ts';
+import { summarize } from '@thaw/results/run-summary.ts';
+import { runHistory } from './run-history.ts';
 
 const epochs = epochRecordsPerStageMax + 12;
-const { report, log } = someRun([aStage({ steps: 4 * epochs }), aStage({ name: 'block' })]);
+const { report, summary } = someRun([aStage({ steps: 4 * epochs }), aStage({ name: 'block' })]);
 const last = { epoch: epochs + 1, stage: 1 };
 
 it('the run history reads epochs from the event log if they are missing from the report', () => {
   assert.equal(report.stages[0]?.history.length, epochRecordsPerStageMax);
-  const history = runHistory(report.stages, loggedEpochs(log));
+  const history = runHistory(report.stages, summary);
   assert.deepEqual(
     history.epochs.map(({ epoch }) => epoch),
     Array.from({ length: epochs + 2 }, (_, i) => i),
@@ -25,34 +27,9 @@ it('the run history reads epochs from the event log if they are missing from the
 });
 
 it("without an event log, the run history has the report's epochs and counts those that the report omits", () => {
-  const { epochs: known, epochsMissing } = runHistory(report.stages, new Map());
+  const { epochs: known, epochsMissing } = runHistory(report.stages, summarize());
   assert.deepEqual([known.length, epochsMissing], [epochRecordsPerStageMax + 2, 12]);
   assert.deepEqual([known.at(-1)?.epoch, known.at(-1)?.stage], [last.epoch, last.stage]);
-});
-
-it('the run history ignores an incomplete last line of the event log', () => {
-  assert.deepEqual(
-    runHistory(report.stages, loggedEpochs(`${log}{"kind":"epochTr`)),
-    runHistory(report.stages, loggedEpochs(log)),
-  );
-});
-
-it('the run history uses the latest event of an epoch that was trained twice', () => {
-  const again = {
-    ...last,
-    kind: 'epochTrained',
-    epoch: 0,
-    stage: 0,
-    loss: 0.125,
-    accuracy: 0.5,
-    learningRate: 1,
-    seconds: 9,
-  };
-  const { epochs: known } = runHistory([], loggedEpochs(`${log}${JSON.stringify(again)}\n`));
-  assert.deepEqual(
-    [known[0]?.loss, known[0]?.parts, known[0]?.reducedBytes, known[0]?.validation],
-    [0.125, null, null, null],
-  );
 });
 
 it('the run history merges epochs from the report and the event log in order', () => {
@@ -61,7 +38,7 @@ it('the run history merges epochs from the report and the event log in order', (
     { kind: 'epochTrained', epoch: 1, stage: 0 },
     { kind: 'epochEvaluated', epoch: 1, retention },
   ];
-  const logged = loggedEpochs(events.map((event) => `${JSON.stringify(event)}\n`).join(''));
+  const logged = summarize(events as unknown as JobEvent[]);
   const { epochs: known } = runHistory([{ epochs: 2, history: [{ epoch: 0, retention } as never] }], logged);
   assert.deepEqual(
     known.map((one) => [one.epoch, one.retention, 'accuracy' in one]),
@@ -73,6 +50,6 @@ it('the run history merges epochs from the report and the event log in order', (
 });
 
 it('the run history reads identical data for an epoch from the report and from the event log', () => {
-  const [recorded] = runHistory(report.stages, new Map()).epochs;
-  assert.deepEqual(loggedEpochs(log).get(recorded?.epoch ?? -1), recorded);
+  const [recorded] = runHistory(report.stages, summarize()).epochs;
+  assert.deepEqual(summary.trained.get(recorded?.epoch ?? -1), recorded);
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { goldenFile } from '../../test/support/golden.ts';
+import { epochInStage, stageOf } from './epoch-numbers.ts';
 import { eventText, isMinor, retentionText } from './event-text.ts';
 import { type JobEvent, newEvents } from './job-event.ts';
 import {
@@ -12,17 +13,16 @@ import {
   metricText,
   namedMetricsIn,
 } from './metric-text.ts';
-import { emptyObservedRun, epochInStage, type ObservedRun, observeEvent, stageOf } from './observed-run.ts';
 import { isTerminalPhase } from './phase.ts';
-import { validatedEpoch } from './validated-epoch.ts';
+import { type RunSummary, summarize } from './run-summary.ts';
 
 const golden = goldenFile(import.meta.url);
 
 const anEvent = (event: object): JobEvent => event as JobEvent;
 const validation = { loss: 0.5, accuracy: 0.75, count: 8 };
 
-function seen(...events: readonly object[]): ObservedRun {
-  return events.map(anEvent).reduce(observeEvent, emptyObservedRun);
+function seen(...events: readonly object[]): RunSummary {
+  return summarize(events.map(anEvent));
 }
 
 const twoStages = [
@@ -112,7 +112,7 @@ test('events are formatted as sentences', () => {
 
 test('event messages shorten long lists of bad samples or blocks, with a count of the rest', () => {
   const samples = ['a', 'b', 'c', 'd'].map((id) => ({ split: 'train', id, reason: 'torn' }));
-  const text = (event: object) => eventText(anEvent(event), { ...emptyObservedRun, badSamples: 11 }).text;
+  const text = (event: object) => eventText(anEvent(event), { ...seen(), badSamples: 11 }).text;
   golden('bad samples', text({ kind: 'badSamples', samples, more: 2 }));
   assert.doesNotMatch(text({ kind: 'badSamples', samples: samples.slice(1) }), /more/);
   const blocks = Array.from({ length: 9 }, (_, i) => ({ block: `b${i}`, ratio: 1 / (i + 1) }));
@@ -125,12 +125,12 @@ test('event messages shorten long lists of bad samples or blocks, with a count o
 
 test('a job-start event that contains warnings is displayed as a warning, with their text', () => {
   const started = { kind: 'jobStarted', name: 'a', trainers: 1, shards: 8, stages: ['head'] };
-  assert.deepEqual(eventText(anEvent(started), emptyObservedRun), {
+  assert.deepEqual(eventText(anEvent(started), seen()), {
     text: 'job a: 1 stage, 1 trainer, 8 shards',
     tone: 'plain',
     isProse: false,
   });
-  const warned = eventText(anEvent({ ...started, warnings: ['x', 'y'] }), emptyObservedRun);
+  const warned = eventText(anEvent({ ...started, warnings: ['x', 'y'] }), seen());
   const text = 'job a: 1 stage, 1 trainer, 8 shards. warning: x. y';
   assert.deepEqual(warned, { text, tone: 'warning', isProse: true });
   assert.deepEqual(
@@ -152,13 +152,6 @@ test('after a reconnect, watching a job skips the events that were already recei
     assert.throws(() => newEvents([odd], 0), { code: 'ProtocolViolation' }, odd);
   }
   assert.throws(() => newEvents(['x'.repeat(999)], 0), { message: /^found the job event x{200}; expected/ });
-});
-
-test("when a run reuses a stage trained earlier, that stage's best epoch supplies the validation metrics", () => {
-  assert.equal(validatedEpoch(anEvent({ kind: 'epochTrained', epoch: 1 })), null);
-  const reused = { kind: 'stageReused', stage: 1, bestEpoch: 4, lastEpoch: 9, validation };
-  assert.deepEqual(validatedEpoch(anEvent(reused)), { epoch: 4, stage: 1, validation });
-  assert.equal(validatedEpoch(anEvent({ ...reused, kind: 'stageContinued' }))?.epoch, 4);
 });
 
 test('a job is over when it succeeded, failed or was cancelled, not while it is suspended', () => {
@@ -228,10 +221,10 @@ test('after a job resumes, the progress display continues at the stage and epoch
   const place = { stages: [{ stage: 1, ...stage }], stagesTotal: 3, epoch: 5, epochInStage: 3, step: 9 };
   const resumed = { kind: 'jobResumed', ...place, trainers: 1, stepsRedone: 0 };
   const run = seen(resumed);
-  assert.deepEqual(run, { ...emptyObservedRun, stages: [{ index: 1, ...stage }], stagesTotal: 3, lastEpoch: 4 });
+  assert.deepEqual([run.stages, run.stagesTotal, run.lastEpoch], [[{ index: 1, ...stage }], 3, 4]);
   const tones = [resumed, { ...resumed, damaged: ['torn'] }].map((event) => eventText(anEvent(event), run).tone);
   assert.deepEqual(tones, ['good', 'warning']);
-  assert.match(eventText(anEvent(resumed), emptyObservedRun).text, /^resumed in stage 2 of 2 "all", epoch 4,/);
+  assert.match(eventText(anEvent(resumed), seen()).text, /^resumed in stage 2 of 2 "all", epoch 4,/);
 });
 
 test('a slow gradient exchange event suggests only the remedies that apply', () => {

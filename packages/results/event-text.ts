@@ -22,10 +22,11 @@ import type {
   StageRestart,
 } from '@thaw/tasks/evaluation/measurements.ts';
 import { idleText, slowExchangeText } from './advice-text.ts';
+import { epochInStage, stageOf } from './epoch-numbers.ts';
 import { chosenHeadText } from './head-text.ts';
 import type { JobEvent } from './job-event.ts';
 import { leakLabel, lossSummary, metricsSummary } from './metric-text.ts';
-import { epochInStage, type ObservedRun, stageOf } from './observed-run.ts';
+import type { RunSummary } from './run-summary.ts';
 import { notTestedText } from './undefined-metrics.ts';
 
 export interface EventText {
@@ -48,7 +49,7 @@ export function isMinor({ kind }: JobEvent): boolean {
 }
 
 /** Formats an event. `run` must already include this event. */
-export function eventText(event: JobEvent, run: ObservedRun): EventText {
+export function eventText(event: JobEvent, run: RunSummary): EventText {
   switch (event.kind) {
     case 'jobStarted':
       return startedText(event);
@@ -149,7 +150,7 @@ function startedText(event: Extract<JobEvent, { readonly kind: 'jobStarted' }>):
   return reading || costNote ? prose(summary, 'plain') : oneLine(text);
 }
 
-function trainedText(event: Extract<JobEvent, { readonly kind: 'epochTrained' }>, run: ObservedRun): EventText {
+function trainedText(event: Extract<JobEvent, { readonly kind: 'epochTrained' }>, run: RunSummary): EventText {
   const how = `learning rate ${shortText(event.learningRate)}, ${secondsText(event.seconds)}`;
   return oneLine(`epoch ${epochInStage(run, event.epoch)} trained: ${lossSummary(event)}, ${how}`);
 }
@@ -214,7 +215,7 @@ function membershipText(event: MembershipEvent): EventText {
 
 type Reused = Extract<JobEvent, { readonly kind: 'stageReused' }>;
 
-function reusedText(event: Reused, run: ObservedRun): EventText {
+function reusedText(event: Reused, run: RunSummary): EventText {
   const { job, trainedAt, epochs, steps, seconds, bestEpoch, rolledBack, reason } = event;
   const by = `trained by job ${job} at ${trainedAt.slice(0, 16).replace('T', ' ')} UTC`;
   const cost = `${plural(epochs, 'epoch')}, ${plural(steps, 'step')} in ${secondsText(seconds)}`;
@@ -231,7 +232,7 @@ function continuedText({ epochs, job, trainedAt }: Extract<JobEvent, { readonly 
 
 type StageEnded = Extract<JobEvent, { readonly kind: 'stageEnded' }>;
 
-function endedText(event: StageEnded, run: ObservedRun): EventText {
+function endedText(event: StageEnded, run: RunSummary): EventText {
   const { reason, seconds, bestEpoch, rolledBack } = event;
   const head = `${stageText(event, run)} ended after ${secondsText(seconds)}: ${reason}`;
   return rolledBack
@@ -246,7 +247,7 @@ export function restartText({ steps, initialLoss, loss, learningRate, nextLearni
   return `${rise}, so the learning rate is ${shortText(nextLearningRate)} instead of ${shortText(learningRate)}`;
 }
 
-function rollbackText({ toEpoch }: RolledBack, run: ObservedRun): string {
+function rollbackText({ toEpoch }: RolledBack, run: RunSummary): string {
   if (toEpoch === null) return 'rolled back to the pretrained weights and an untrained head';
   const to = stageOf(run, toEpoch);
   return `rolled back to epoch ${epochInStage(run, toEpoch)} of stage "${to?.name ?? ''}"`;
@@ -256,7 +257,7 @@ type Resumed = Extract<JobEvent, { readonly kind: 'jobResumed' }>;
 
 function resumedText(
   { step, stepsRedone, trainers, epochInStage, stages, damaged = [], corrections = [] }: Resumed,
-  run: ObservedRun,
+  run: RunSummary,
 ): string {
   const stage = stages.at(-1);
   const where = stage
@@ -272,7 +273,7 @@ function resumedText(
 
 type Tested = Extract<JobEvent, { readonly kind: 'tested' }>;
 
-function testedText({ test, epoch, leaked }: Tested, run: ObservedRun): string {
+function testedText({ test, epoch, leaked }: Tested, run: RunSummary): string {
   if (test.count === 0) return notTestedText;
   return `test of epoch ${epochInStage(run, epoch)}: ${metricsText(test)}${leakLabel({ leaked })}`;
 }
@@ -283,7 +284,7 @@ function metricsText(test: Metrics): string {
 
 type Evaluated = Extract<JobEvent, { readonly kind: 'epochEvaluated' }>;
 
-function evaluatedText({ epoch, validation, best, retention }: Evaluated, run: ObservedRun): EventText {
+function evaluatedText({ epoch, validation, best, retention }: Evaluated, run: RunSummary): EventText {
   const note = retention ? `; previous task ${retentionText(retention)}` : '';
   return oneLine(
     `epoch ${epochInStage(run, epoch)} validated: ${lossSummary(validation)}${best ? ', the best so far' : ''}${note}`,
@@ -299,7 +300,7 @@ export function retentionText({ accuracy, drop }: Retention): string {
   return `${shareText(accuracy)} (${drop > 0 ? '-' : '+'}${points} points)`;
 }
 
-function stageText({ stage, name }: { readonly stage: number; readonly name: string }, run: ObservedRun): string {
+function stageText({ stage, name }: { readonly stage: number; readonly name: string }, run: RunSummary): string {
   return `stage ${stage + 1} of ${Math.max(run.stagesTotal, stage + 1)} "${name}"`;
 }
 

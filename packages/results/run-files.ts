@@ -3,8 +3,10 @@
 import { readFile } from 'node:fs/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { newEvents } from './job-event.ts';
 import type { Report } from './report.ts';
 import { resultFiles } from './result-files.ts';
+import { type RunSummary, summarize } from './run-summary.ts';
 
 /** Returns null if the file does not exist. Throws StorageFailed. */
 export function readOptional(file: string, doing: string): Promise<string | null> {
@@ -38,5 +40,15 @@ export async function readReport(out: string): Promise<Report> {
 
 /** The lines of an event log, without a last one that is only partly written. */
 export async function readEventLines(file: string): Promise<string[]> {
-  return (await readFile(file, 'utf8').catch(() => '')).split('\n').slice(0, -1);
+  return completeLines(await readFile(file, 'utf8').catch(() => ''));
+}
+
+/** The summary of an event log, which may be missing. Throws StorageFailed or ProtocolViolation. */
+export async function readRunSummary(file: string): Promise<RunSummary> {
+  const lines = completeLines((await readOptional(file, 'reading the event log')) ?? '');
+  return summarize(newEvents(lines, 0).map(({ event }) => event));
+}
+
+function completeLines(text: string): string[] {
+  return text.split('\n').slice(0, -1);
 }

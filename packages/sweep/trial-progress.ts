@@ -1,6 +1,6 @@
 // Finds a paused or finished trial's best epoch. Pure; used both for event logs and for a running coordinator.
 
-import type { ValidatedEpoch } from '@thaw/results/validated-epoch.ts';
+import type { ValidatedEpoch } from '@thaw/results/run-summary.ts';
 import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { compareStandings, type Standing } from './compare-trials.ts';
 

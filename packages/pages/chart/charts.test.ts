@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { EpochMetrics } from '@thaw/results/run-summary.ts';
 import { goldenFile } from '../../../test/support/golden.ts';
 import { chartsFrame, epochCharts, previousTaskChart } from '../epoch-charts.ts';
 import type { Markup } from '../markup.ts';
-import type { EpochMetrics } from '../run-history.ts';
 import { dotChart } from './dot-chart.ts';
 import { heatTable } from './heat-table.ts';
 import { lineChart } from './line-chart.ts';

@@ -6,11 +6,12 @@ import type { Point } from '@thaw/pages/chart/thin-points.ts';
 import { runHistory } from '@thaw/pages/run-history.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import type { RunSummary } from '@thaw/results/run-summary.ts';
 import type { JobState } from '../core/state/state.ts';
 import { openEventFile } from './event-file.ts';
 import type { LiveData } from './live-data.ts';
 import { type LivePage, livePage } from './live-page.ts';
-import { createRunLog, type RunLog } from './run-log.ts';
+import { createRunLog, logEvent } from './run-log.ts';
 import { drawEpochs } from './section/curves.ts';
 import { createStragglerDetector } from './stragglers.ts';
 
@@ -57,14 +58,14 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
   const log = createRunLog();
   const losses = createStepLosses();
   const stragglers = createStragglerDetector();
-  const epochsOf = drawnEpochs(log);
+  const epochsOf = drawnEpochs(log.summary);
   let making: Promise<LivePage> | null = null;
   let rendered: { readonly page: LivePage; readonly at: number } | null = null;
 
   const makeNow = async (): Promise<LivePage> => {
     // This is read before the log, so that the log of a finished job has its last event.
     const isOver = job.ended;
-    await events.readNew(log.note);
+    await events.readNew((event) => logEvent(log, event));
     const { state } = job;
     const page = livePage({
       state,
@@ -112,15 +113,15 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
 type Epochs = Pick<LiveData, 'lastEpoch' | 'epochCharts'>;
 
 /** Returns a function that redraws the epoch charts only when their data has changed. */
-function drawnEpochs(log: RunLog): (state: JobState) => Epochs {
+function drawnEpochs(summary: RunSummary): (state: JobState) => Epochs {
   let drawn: Epochs = { lastEpoch: null, epochCharts: null };
-  let drawnFrom: { readonly stages: JobState['stages']; readonly length: number } | null = null;
+  let drawnFrom: (Pick<JobState, 'stages'> & Pick<RunSummary, 'lastEvent'>) | null = null;
   return (state) => {
     const { stages } = state;
-    if (drawnFrom?.stages === stages && drawnFrom.length === log.length) return drawn;
-    drawnFrom = { stages, length: log.length };
+    if (drawnFrom?.stages === stages && drawnFrom.lastEvent === summary.lastEvent) return drawn;
+    drawnFrom = { stages, lastEvent: summary.lastEvent };
     const retained = stages.map(({ epochsDone, epochs }) => ({ epochs: epochsDone, history: epochs }));
-    const { epochs } = runHistory(retained, log.epochs);
+    const { epochs } = runHistory(retained, summary);
     drawn = { lastEpoch: epochs.at(-1) ?? null, epochCharts: drawEpochs(state, epochs) };
     return drawn;
   };

@@ -2,9 +2,9 @@
 
 import type { Point } from '@thaw/pages/chart/thin-points.ts';
 import type { EpochCharts } from '@thaw/pages/epoch-charts.ts';
-import type { EpochMetrics } from '@thaw/pages/run-history.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import type { EpochMetrics } from '@thaw/results/run-summary.ts';
 import type { JobState } from '../core/state/state.ts';
 import type { RunLog } from './run-log.ts';
 import type { Straggler } from './stragglers.ts';

@@ -24,7 +24,7 @@ import { restorePointOf } from '../core/state/checkpoint.ts';
 import { setAside } from '../output/adopt-folder.ts';
 import { architectureToInherit } from '../repeat/served-model.ts';
 import { openStoredRun, prepareStored, type StoredRun } from './prepare-stored.ts';
-import { latestStage, type RunHistory, readHistory, trainedSoFar } from './run-history.ts';
+import { type RunHistory, readHistory, trainedSoFar } from './run-history.ts';
 import type { ResumeOptions } from './stored-samples.ts';
 
 export interface RunPreparation extends ResumeOptions {
@@ -84,7 +84,7 @@ async function prepareResumed(options: RunPreparation, run: StoredRun, history?:
   );
   const trained = history && trainedSoFar(history);
   const prepared = await prepareStored(options, run, trained);
-  if (!trained || history.events.length === 0) return { prepared, history, changes: saved.changes };
+  if (!trained || !history.lastEvent) return { prepared, history, changes: saved.changes };
   if (!isDeepStrictEqual(before?.train, now?.train))
     for (const { name } of saved.resolved.stages.slice(0, trained.endedStages))
       options.warn?.(`stage "${name}" has ended, and keeps its settings`);
@@ -120,7 +120,7 @@ async function continueEarlier(options: RunPreparation): Promise<PreparedRun | s
   const history = await readHistory(out);
   const points = history.checkpoints.map(({ digest, checkpoint }) => restorePointOf(digest, checkpoint));
   const { checkpoint } = await findCheckpoint(diskBlobStore(resultFiles(out).blobs), points);
-  if (!checkpoint && latestStage(history) === 0) return 'the earlier job has no checkpoint';
+  if (!checkpoint && history.furthestStage === 0) return 'the earlier job has no checkpoint';
   const saved = await readSavedJob(out);
   const notes: string[] = [];
   const implicit = { ...options, isImplicit: true, warn: (note: string) => notes.push(note) };

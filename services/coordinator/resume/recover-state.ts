@@ -1,19 +1,18 @@
 // Rebuilds the job state of a run whose broker has lost it, or its latest writes, as far as a resume reads that state.
 
+import type { JobEvent } from '@thaw/results/job-event.ts';
 import { loggedEngine } from '@thaw/results/migration/job-state.ts';
 import { restorePointsMax } from '../core/checkpoints/checkpoints.ts';
 import { restorePointOf } from '../core/state/checkpoint.ts';
 import type { JobState } from '../core/state/state.ts';
-import { eventsOfKind, latestStage, type RunHistory } from './run-history.ts';
+import type { RunHistory } from './run-history.ts';
 
 /** `initial` is the broker's outdated state, or that of a new job with the run's plan. */
 export function recoveredState(initial: JobState, history: RunHistory): JobState {
-  const last = history.events.at(-1);
+  const { lastEvent: last, corrections, starts, latest } = history;
   if (!last) return initial;
-  const resumes = eventsOfKind(history, 'jobResumed');
-  const corrections = resumes.flatMap((event) => event.corrections ?? []);
-  const group = eventsOfKind(history, 'generationStarted').at(-1);
-  const steps = eventsOfKind(history, 'epochTrained', 'snapshotStored', 'jobResumed', 'jobFailed');
+  const resumes = starts.filter((start) => start.kind === 'jobResumed');
+  const group = latest.generationStarted;
   return {
     ...initial,
     // An event's ID begins with its term.
@@ -22,8 +21,8 @@ export function recoveredState(initial: JobState, history: RunHistory): JobState
     plan: { ...initial.plan, ...(corrections.length > 0 && { corrections }) },
     failure: last.kind === 'jobFailed' ? { code: last.code, message: last.message } : null,
     generation: { number: group?.generation ?? 0, members: [], shardOwners: group?.shardOwners ?? [], firstStep: 1 },
-    cursor: { ...initial.cursor, stage: latestStage(history) },
-    reachedStep: steps.findLast(({ step }) => step !== undefined)?.step ?? 0,
+    cursor: { ...initial.cursor, stage: history.furthestStage },
+    reachedStep: history.reachedStep,
     resumed: { times: resumes.length, stepsRedone: resumes.reduce((sum, one) => sum + one.stepsRedone, 0), at: null },
     ...recoveredCheckpoints(history),
   };
@@ -39,22 +38,17 @@ export function recoveredCheckpoints(history: RunHistory): Partial<JobState> {
 }
 
 /** The engine and the model that the checkpoints belong to. */
-function measuredChoices(history: RunHistory): Partial<JobState> {
-  const [ready, head, checked, [change]] = [
-    eventsOfKind(history, 'trainerReady').at(-1),
-    eventsOfKind(history, 'headChosen').at(-1),
-    eventsOfKind(history, 'compileChecked').at(-1),
-    eventsOfKind(history, 'engineChanged'),
-  ];
+function measuredChoices({ latest, checkpoints, engineChange }: RunHistory): Partial<JobState> {
+  const { trainerReady: ready, headChosen: head, compileChecked: checked } = latest;
   return {
-    engine: history.checkpoints[0]?.checkpoint.engine ?? (ready ? loggedEngine(ready) : null),
+    engine: checkpoints[0]?.checkpoint.engine ?? (ready ? loggedEngine(ready) : null),
     ...(head && { head: payloadOf(head) }),
     ...(checked && { compilation: payloadOf(checked) }),
-    ...(change && { engineChange: payloadOf(change) }),
+    ...(engineChange && { engineChange }),
   };
 }
 
-function payloadOf<Event extends RunHistory['events'][number] & { readonly trainer?: string }>(event: Event) {
+function payloadOf<Event extends JobEvent & { readonly trainer?: string }>(event: Event) {
   const { id: _id, sequence: _sequence, at: _at, kind: _kind, trainer: _trainer, ...payload } = event;
   return payload;
 }

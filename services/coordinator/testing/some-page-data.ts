@@ -3,8 +3,10 @@
 
 import type { StagePlan } from '@thaw/job/job-plan.ts';
 import type { PageData } from '@thaw/pages/report/page/page-data.ts';
-import { loggedEpochs, runHistory } from '@thaw/pages/run-history.ts';
+import { runHistory } from '@thaw/pages/run-history.ts';
+import { newEvents } from '@thaw/results/job-event.ts';
 import type { Report, TestReport } from '@thaw/results/report.ts';
+import { type RunSummary, summarize } from '@thaw/results/run-summary.ts';
 import { sparseOf } from '@thaw/tasks/evaluation/sparse-counts.ts';
 import { plainCrossEntropy } from '@thaw/tasks/objectives/classification/losses.ts';
 import { confusionOf } from '@thaw/tasks/objectives/classification/test-details.ts';
@@ -17,6 +19,7 @@ export interface SomeRun {
   readonly report: Report;
   /** The text of events.jsonl. */
   readonly log: string;
+  readonly summary: RunSummary;
 }
 
 const twoStages: readonly StagePlan[] = [aStage(), aStage({ name: 'block' })];
@@ -34,7 +37,9 @@ export function someRun(stages = twoStages, script: Script = [5, 8, 7, 9]): Some
     classes: ['no', 'yes'],
     endedAt: play.now,
   });
-  return { report, log: play.state.outbox.map((event) => `${eventLine(event)}\n`).join('') };
+  const lines = play.state.outbox.map(eventLine);
+  const summary = summarize(newEvents(lines, 0).map(({ event }) => event));
+  return { report, log: lines.map((line) => `${line}\n`).join(''), summary };
 }
 
 export interface SomeChanges {
@@ -44,14 +49,14 @@ export interface SomeChanges {
 }
 
 export function someData(changes: SomeChanges = {}): PageData {
-  const { report, log } = someRun(twoStages, changes.script);
+  const { report, summary } = someRun(twoStages, changes.script);
   const changed: Report = { ...report, ...changes.report, test: { ...report.test, ...changes.test } };
   return {
     report: changed,
     job: aPreparedJob({ stages: [aStage(), aStage()] }).job,
     origin: 'made up',
     endedAt: Date.UTC(2026, 0, 5, 12),
-    history: runHistory(changed.stages, loggedEpochs(log)),
+    history: runHistory(changed.stages, summary),
     thumbnails: changed.test.worstMistakes.map(() => ({ kind: 'none', reason: 'its file is no longer there' })),
     nearDuplicatePairs: [],
   };

@@ -1,20 +1,19 @@
 // Collects the page's inputs other than the report: the event log, and thumbnails of the worst mistakes,
 // suspicious labels and near-duplicates.
 
-import { readFile } from 'node:fs/promises';
 import { columnsOf, type DataManifest, type SplitName, timeRangeOf } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
-import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { type InputTransform, inverse, type SampleSize } from '@thaw/common/labels/affine.ts';
 import { type Annotations, annotationsOfLabel, isSpatial, unpackAnnotations } from '@thaw/common/labels/annotations.ts';
 import { transformAnnotations } from '@thaw/common/labels/transform-annotations.ts';
 import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { Report } from '@thaw/results/report.ts';
+import { readRunSummary } from '@thaw/results/run-files.ts';
 import type { KeptSample } from '@thaw/tasks/evaluation/totals.ts';
 import type { Overlay, TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
 import { decodeRetainedAnnotations } from '@thaw/tasks/objectives/retained-annotations.ts';
 import { labelRulesOf, modalityOf } from '@thaw/tasks/tasks.ts';
-import { loggedEpochs, runHistory } from '../../run-history.ts';
+import { runHistory } from '../../run-history.ts';
 import { reportPage } from './report-page.ts';
 import { makeThumbnails, type ShownFile, type Thumbnail } from './thumbnails.ts';
 
@@ -81,7 +80,7 @@ export async function makeReportPage({
   );
   const suspects = (shown.report.labelReview?.listed ?? []).map(({ split, id }) => fileOf(split, id));
   const suspectThumbnails = await makeThumbnails(suspects, options);
-  const history = runHistory(shown.report.stages, loggedEpochs(await readLog(eventsFile)));
+  const history = runHistory(shown.report.stages, await readRunSummary(eventsFile));
   return reportPage({ ...shown, history, thumbnails, examples, suspectThumbnails, nearDuplicatePairs });
 }
 
@@ -100,15 +99,6 @@ function filesById({ sets }: DataManifest): (set: SplitName, id: string) => Show
     }
     return { path: id };
   };
-}
-
-async function readLog(file: string): Promise<string> {
-  try {
-    return await readFile(file, 'utf8');
-  } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return '';
-    throw storageFailed(thrown, file, 'reading the event log');
-  }
 }
 
 /** Returns the overlays of each retained test sample; empty for tasks without spatial labels. */

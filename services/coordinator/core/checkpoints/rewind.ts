@@ -2,23 +2,15 @@
 // resume that corrects the step size therefore starts from weights that a validation has shown to be good.
 
 import type { StagePlan } from '@thaw/job/job-plan.ts';
-import type { Metrics } from '@thaw/tasks/evaluation/measurements.ts';
+import type { BestEpoch } from '@thaw/results/run-summary.ts';
 import { noSums } from '@thaw/tasks/evaluation/step-metrics.ts';
 import { initialPlateau, isWorse, nextPlateau } from '../stages/judge.ts';
 import { lastAcceptedStage } from '../state/accepted-stages.ts';
 import type { StageRecord } from '../state/stage-record.ts';
 import type { Checkpoint } from '../state/state.ts';
 
-/** An epoch that the event log shows as the best, with its last step and its training loss. */
-export interface ShownEpoch {
-  readonly epoch: number;
-  readonly step: number;
-  readonly loss: number;
-  readonly validation: Metrics;
-}
-
 /** Returns the checkpoint after the stage's best epoch, or else before its first step. Null is the start of the job. */
-export function rewound(checkpoint: Checkpoint, plan: StagePlan, shown?: ShownEpoch): Checkpoint | null {
+export function rewound(checkpoint: Checkpoint, plan: StagePlan, shown?: BestEpoch): Checkpoint | null {
   const { cursor, stages, latestState } = checkpoint.schedule;
   const [earlier, stage] = [stages.slice(0, -1), stages.at(-1) as StageRecord];
   // A checkpoint at the end of an epoch does not know that epoch's validation.
@@ -60,7 +52,7 @@ export function rewound(checkpoint: Checkpoint, plan: StagePlan, shown?: ShownEp
 }
 
 /** A first stage has no validation to beat, so its training loss must have fallen. */
-function hasLearned(plan: StagePlan, stages: readonly StageRecord[], later: readonly ShownEpoch[] = []): boolean {
+function hasLearned(plan: StagePlan, stages: readonly StageRecord[], later: readonly BestEpoch[] = []): boolean {
   if (lastAcceptedStage(stages.slice(0, -1))) return !isWorse(plan, stages);
   const { epochs, best } = stages.at(-1) as StageRecord;
   const [first, atBest] = [epochs[0], [...epochs, ...later].find(({ epoch }) => epoch === best?.epoch)];

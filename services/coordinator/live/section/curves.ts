@@ -14,7 +14,7 @@ import {
 } from '@thaw/pages/epoch-charts.ts';
 import { type Markup, markup } from '@thaw/pages/markup.ts';
 import { note, type Section } from '@thaw/pages/parts.ts';
-import type { EpochMetrics } from '@thaw/pages/run-history.ts';
+import type { EpochMetrics } from '@thaw/results/run-summary.ts';
 import type { JobState } from '../../core/state/state.ts';
 import type { LiveData } from '../live-data.ts';
 

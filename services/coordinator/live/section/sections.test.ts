@@ -6,7 +6,7 @@ import type { JobEvent } from '@thaw/results/job-event.ts';
 import { assertMatches } from '../../../../test/support/assert-matches.ts';
 import { aPlan, aStage, JobDriver } from '../../testing/builders.ts';
 import type { LiveData } from '../live-data.ts';
-import { createRunLog } from '../run-log.ts';
+import { createRunLog, logEvent } from '../run-log.ts';
 import { curvesSection } from './curves.ts';
 import { endingMarkup } from './ending.ts';
 import { eventsSection } from './events.ts';
@@ -29,7 +29,7 @@ test('the live page abbreviates consecutive numbers as ranges, such as "0–2, 5
 
 function log(...events: readonly object[]) {
   const made = createRunLog();
-  for (const event of events) made.note({ at: '2030-01-31T12:34:56.000Z', ...event } as JobEvent);
+  for (const event of events) logEvent(made, { at: '2030-01-31T12:34:56.000Z', ...event } as JobEvent);
   return made;
 }
 
@@ -37,7 +37,7 @@ test('the event list keeps the newest 200 events and only the latest checkpoint 
   const scaled = Array.from({ length: 203 }, (_, i) => ({ kind: 'trainersScaled', from: i, to: i + 1 }));
   const snapshot = (step: number) => ({ kind: 'snapshotStored', step, bytes: 1 });
   const made = log(...scaled, { kind: 'stateStored' }, snapshot(3), snapshot(4));
-  assert.deepEqual([made.events.length, made.eventsDropped, made.length], [200, 3, 206]);
+  assert.deepEqual([made.events.length, made.eventsDropped, made.summary.latest.snapshotStored?.step], [200, 3, 4]);
   assert.match(made.events[0]?.description.text ?? '', /from 3 trainers to 4/);
   assert.match(made.checkpoint?.description.text ?? '', /step 4/);
   const shown = textOf(eventsSection({ log: made, state: { phase: 'Training' } } as unknown as LiveData).body);
@@ -75,7 +75,7 @@ test('the event list describes the first of three stages as "stage 1 of 3"', () 
     { kind: 'epochEvaluated', stage: 0, epoch: 0, validation },
   );
   assert.match(made.events.at(-1)?.description.text ?? '', /^stage 1 of 3 /);
-  assert.deepEqual([made.epochs.get(0)?.loss, made.epochs.get(0)?.validation], [0.25, validation]);
+  assert.deepEqual([made.summary.trained.get(0)?.loss, made.summary.trained.get(0)?.validation], [0.25, validation]);
 });
 
 const status = {

@@ -2,10 +2,10 @@
 
 import { countText, durationWithUnits, metricValueText, shortText } from '@thaw/common/text/number-text.ts';
 import { metricText, namedMetricsIn } from '@thaw/results/metric-text.ts';
+import type { EpochMetrics } from '@thaw/results/run-summary.ts';
 import { type ChartedRun, chartsMarkup, epochCharts } from '../../../epoch-charts.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
 import { type Column, collapsible, note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
-import type { EpochMetrics } from '../../../run-history.ts';
 import type { PageData } from '../page-data.ts';
 
 /** Maximum number of rows in the epoch table. The event log has all epochs. */

@@ -2,11 +2,11 @@
 // training and after each epoch. Only jobs with `retention` have it.
 
 import { countText, shareText } from '@thaw/common/text/number-text.ts';
+import type { EpochMetrics } from '@thaw/results/run-summary.ts';
 import { legend } from '../../../chart/legend.ts';
 import { previousTaskChart } from '../../../epoch-charts.ts';
 import { markup } from '../../../markup.ts';
 import { collapsible, note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
-import type { EpochMetrics } from '../../../run-history.ts';
 import type { PageData } from '../page-data.ts';
 import { chartedRun } from './curves.ts';
 

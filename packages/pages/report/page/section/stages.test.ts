@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { someData, someRun } from '@thaw/coordinator/testing/some-page-data.ts';
-import { loggedEpochs, runHistory } from '../../../run-history.ts';
+import { runHistory } from '../../../run-history.ts';
 import { reportPage } from '../report-page.ts';
 
 /** Right predictions of ten, by epoch: two for each of three stages. */
@@ -10,7 +10,7 @@ const script = [8, 5, 9, 6, 4, 7];
 
 /** Returns the displayed gain of the last stage. `undone` has the epoch that each rolled-back stage returned to. */
 function broughtByLast(onEnter: 'continue' | 'restoreBest', undone: Readonly<Record<number, number | null>>) {
-  const { report, log } = someRun([aStage(), aStage({ name: 'block' }), aStage({ name: 'all' })], script);
+  const { report, summary } = someRun([aStage(), aStage({ name: 'block' }), aStage({ name: 'all' })], script);
   const stages = report.stages.map((stage, i) => {
     const toEpoch = undone[i];
     return toEpoch === undefined ? stage : { ...stage, rolledBack: { drop: 0.3, maxDrop: 0.1, toEpoch } };
@@ -21,7 +21,7 @@ function broughtByLast(onEnter: 'continue' | 'restoreBest', undone: Readonly<Rec
     ...data,
     report: { ...report, stages },
     job: { ...job, stages: stages.flatMap(() => (resolved ? { ...resolved, onEnter } : [])) },
-    history: runHistory(stages, loggedEpochs(log)),
+    history: runHistory(stages, summary),
   });
   const [text = ''] = [...page.matchAll(/<p class="stat">(.*?)<\/p>/g)].map(([, inner]) => inner).slice(-1);
   return text.replace(/<[^>]*>/g, '');

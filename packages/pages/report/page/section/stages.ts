@@ -11,13 +11,13 @@ import {
 } from '@thaw/common/text/number-text.ts';
 import { restartText } from '@thaw/results/event-text.ts';
 import { metricDeltaText, metricText, metricTitle } from '@thaw/results/metric-text.ts';
+import type { EpochMetrics } from '@thaw/results/run-summary.ts';
 import type { Metrics, StepParts } from '@thaw/tasks/evaluation/measurements.ts';
 import { isLowerBetter } from '@thaw/tasks/tasks.ts';
 import { legend } from '../../../chart/legend.ts';
 import { stackedBars } from '../../../chart/stacked-bars.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
 import { collapsible, type Fact, factList, note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
-import type { EpochMetrics } from '../../../run-history.ts';
 import { shownSelection } from '../../trained-blocks.ts';
 import type { PageData } from '../page-data.ts';
 
