@@ -1,6 +1,7 @@
 // Reads the outcome of a stopped run from its output folder: from the report if it succeeded, otherwise from the last
 // event.
 
+import { runSeconds } from '@thaw/results/activities.ts';
 import type { JobEvent } from '@thaw/results/job-event.ts';
 import { leakOf, metricsIn } from '@thaw/results/metric-text.ts';
 import type { JobMarker } from '@thaw/results/output-folder/claim-folder.ts';
@@ -27,7 +28,7 @@ export async function readStoppedRun(out: string, mark: JobMarker): Promise<Stop
     const report = await readReport(out);
     const { weightsDigest } = report;
     const test = { ...metricsIn(report.test), ...leakOf(report.test) };
-    return { name, state: 'Succeeded', jobDigest, weightsDigest, test, seconds: report.seconds.total };
+    return { name, state: 'Succeeded', jobDigest, weightsDigest, test, seconds: runSeconds(report) };
   }
   const last = mark.pid === null ? await lastEvent(out) : null;
   if (last?.kind === 'jobFailed') {

@@ -164,6 +164,17 @@ test("a run's nested job settings are flattened to dotted field names for compar
   });
 });
 
+test('a run whose coordinator is alive is listed as suspended after a suspension', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeJobMarker(folder, { uid: '01A', name: 'cats', jobDigest: 'sha256:0', pid: process.pid, state: 'Running' });
+  const { givenJob, events } = resultFiles(folder);
+  const resolved = { trainers: {}, train: {}, model: {}, data: { split: {} }, stages: [], output: {} };
+  await writeFiles('/', { [givenJob]: JSON.stringify({ version: 1, resolved }) });
+  assert.equal((await readRun(folder)).state, 'Running');
+  await writeFiles('/', { [events]: '{"kind":"jobSuspended","sequence":1}\n' });
+  assert.equal((await readRun(folder)).state, 'Suspended');
+});
+
 test("a run's validation curve uses the latest result if an epoch was evaluated twice", async (context) => {
   const events = [[2, 0.1], [0, 0.2], [2, 0.3]].map(([epoch, accuracy], i) =>
     JSON.stringify({ kind: 'epochEvaluated', sequence: i + 1, at: second(i), epoch, validation: { accuracy } }),

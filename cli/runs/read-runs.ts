@@ -4,6 +4,7 @@ import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decisiveFields } from '@thaw/job/job-digest.ts';
+import { runSeconds } from '@thaw/results/activities.ts';
 import { readJobMarker, stateOf } from '@thaw/results/output-folder/claim-folder.ts';
 import { readSavedJob } from '@thaw/results/output-folder/saved-job.ts';
 import type { Report } from '@thaw/results/report.ts';
@@ -20,7 +21,7 @@ import type { ComparedRun } from './compared-run.ts';
 export interface StoredRun {
   readonly folder: string;
   readonly name: string;
-  /** Running, Succeeded, Failed, Cancelled or Stopped. */
+  /** Running, Suspended, Succeeded, Failed, Cancelled or Stopped. */
   readonly state: string;
   /** Start time in milliseconds since 1970. */
   readonly begunAt: number;
@@ -44,10 +45,11 @@ export async function readRun(folder: string): Promise<StoredRun> {
     (text) => JSON.parse(text) as Report,
     () => null,
   );
+  const isSuspended = stateOf(mark) === 'Running' && (await readRunSummary(files.events)).isSuspended;
   return {
     folder,
     name: mark.name,
-    state: stateOf(mark),
+    state: isSuspended ? 'Suspended' : stateOf(mark),
     begunAt: birthtimeMs,
     report,
     fields: flattened(decisiveFields(resolved)),
@@ -100,7 +102,7 @@ export async function comparedRuns(
         value: bestOf(curve, metric),
         early: null,
         epochs: curve.length,
-        seconds: report?.seconds.total ?? seconds,
+        seconds: report ? runSeconds(report) : seconds,
         curve,
         report: report ? path.relative(page, resultFiles(folder).page) : null,
       };

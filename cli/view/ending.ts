@@ -3,6 +3,7 @@
 
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { bytesText, plural, secondsText } from '@thaw/common/text/number-text.ts';
+import { runSeconds } from '@thaw/results/activities.ts';
 import { uncertaintyText } from '@thaw/results/concerns.ts';
 import type { ExportCheck } from '@thaw/results/export-check.ts';
 import {
@@ -136,13 +137,13 @@ function succeededLines(
   width: number,
   elapsed: number,
 ): Line[] {
-  const { seconds, name, testViews } = report;
+  const { name, testViews } = report;
   const viewsSuffix = testViews ? `, each with ${testViewsText(testViews)}` : '';
   const test = definedTest(report.test);
   const metrics = `${metricChangesText(report.baseline ?? {}, test)}, ${plural(test.count, nounOf(report.task))}`;
   const uncertainty = uncertaintyText(report);
   return [
-    [span('succeeded', 'good'), span(` ${name} in ${secondsText(Math.max(seconds.total, elapsed))}`)],
+    [span('succeeded', 'good'), span(` ${name} in ${secondsText(Math.max(runSeconds(report), elapsed))}`)],
     [],
     labeledLine('output', out),
     labeledLine('report', resultFiles(out).page),

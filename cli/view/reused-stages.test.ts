@@ -44,7 +44,7 @@ it("epochs of a stage loaded from the cache do not count toward the next stage's
     ],
   );
   assert.equal(epochInStage(state, 3), 2);
-  assert.match(text, /test of epoch 2: /);
+  assert.match(text, /test of epoch 2 of stage "block": /);
 });
 
 it('the progress panel shows how many trainers are ready while the run waits for the rest to join', () => {

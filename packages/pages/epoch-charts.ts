@@ -2,13 +2,16 @@
 // the live page share them.
 
 import { shortText } from '@thaw/common/text/number-text.ts';
+import { epochText, type StageStart } from '@thaw/results/epoch-numbers.ts';
 import { mainMetric, namedMetricsIn } from '@thaw/results/metric-text.ts';
 import type { EpochMetrics } from '@thaw/results/run-summary.ts';
+import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { ClassifierMetrics } from '@thaw/tasks/evaluation/measurements.ts';
 import { legend } from './chart/legend.ts';
 import { type Band, type LineChart, lineChart, type Series } from './chart/line-chart.ts';
 import type { Point } from './chart/thin-points.ts';
 import { type Markup, markup } from './markup.ts';
+import { note } from './parts.ts';
 
 export interface ChartedRun {
   readonly epochs: readonly EpochMetrics[];
@@ -18,13 +21,12 @@ export interface ChartedRun {
   readonly chosenEpoch: number | null;
 }
 
-export interface ChartedStage {
-  readonly name: string;
+export interface ChartedStage extends StageStart {
   /** The stage's best epoch, counted over the whole job; null before its first evaluation. */
   readonly bestEpoch: number | null;
 }
 
-export type ChartsFrame = Pick<LineChart, 'bands' | 'mark'>;
+export type ChartsFrame = Pick<LineChart, 'bands' | 'mark'> & Required<Pick<LineChart, 'xName' | 'xText'>>;
 
 export interface EpochCharts {
   readonly charts: readonly Markup[];
@@ -37,7 +39,7 @@ export function chartsMarkup({ charts, legend }: EpochCharts, more: readonly Mar
 }
 
 export function epochCharts(run: ChartedRun): EpochCharts {
-  const { epochs, stages, chosenEpoch } = run;
+  const { epochs, stages } = run;
   const frame = chartsFrame(run);
   const bests = stages.flatMap(({ bestEpoch }) => (bestEpoch === null ? [] : [bestEpoch + 1]));
   const training = seriesOf('training', 1, epochs, []);
@@ -66,11 +68,26 @@ export function epochCharts(run: ChartedRun): EpochCharts {
     { name: 'training', swatch: { kind: 'line', style: 1 } },
     { name: 'validation', swatch: { kind: 'line', style: 2 } },
     { name: 'best epoch of a stage', swatch: { kind: 'best', style: 2 } },
-    ...(chosenEpoch === null
-      ? []
-      : [{ name: `tested and exported (epoch ${chosenEpoch + 1})`, swatch: { kind: 'mark' } } as const]),
+    ...chosenLegend(run),
   ]);
   return { charts, legend: legendMarkup };
+}
+
+/** The legend's entry for the exported epoch, if there is one. */
+export function chosenLegend(run: ChartedRun) {
+  if (run.chosenEpoch === null) return [];
+  return [{ name: `tested and exported (${epochText(run, run.chosenEpoch)})`, swatch: { kind: 'mark' } } as const];
+}
+
+/** Explains why a curve can have its best value before the epoch that is marked as the best. */
+export function earlyEpochNotes(stages: readonly Pick<ResolvedStage, 'name' | 'advanceOn'>[]): Markup[] {
+  return stages.flatMap(({ name, advanceOn }) => {
+    const { minEpochs = 1 } = advanceOn ?? {};
+    if (minEpochs <= 1) return [];
+    return note(
+      `In stage "${name}", an epoch before epoch ${minEpochs} cannot be the best, unless it is the last one (advanceOn.minEpochs). Validation metrics often look best too early, especially on a small validation set.`,
+    );
+  });
 }
 
 /** Minimum number of later losses that define the scale of the loss chart. */
@@ -103,26 +120,31 @@ export function previousTaskChart(run: ChartedRun, before: ClassifierMetrics): M
 }
 
 /** The stages as a background of the chart, and a mark for the chosen epoch. */
-export function chartsFrame({ epochs, stages, chosenEpoch }: ChartedRun): ChartsFrame {
+export function chartsFrame(run: ChartedRun): ChartsFrame {
+  const { epochs, stages, chosenEpoch } = run;
   const bands = stages.flatMap(({ name }, stage): Band[] => {
     const stageEpochs = epochs.filter((epoch) => epoch.stage === stage);
     const [first, last] = [stageEpochs[0], stageEpochs.at(-1)];
     return first && last ? [{ name, from: first.epoch + 1, to: last.epoch + 1 }] : [];
   });
-  if (chosenEpoch === null) return { bands, mark: null };
+  const xText = (x: number): string => epochText(run, x - 1);
+  const frame = { bands, xName: bands.length > 1 ? 'epochs of all stages' : 'epoch', xText };
+  if (chosenEpoch === null) return { ...frame, mark: null };
   const x = chosenEpoch + 1;
-  return { bands, mark: { x, label: `epoch ${x}: its weights were tested and exported` } };
+  return { ...frame, mark: { x, label: `${xText(x)}: its weights were tested and exported` } };
 }
 
-export function chartMarkup(title: string, chart: Omit<LineChart, 'title' | 'description'>): Markup {
-  const description = chart.series.map((series) => described(series, chart.yText)).join(' ');
+type Chart = Omit<LineChart, 'title' | 'description'> & ChartsFrame;
+
+export function chartMarkup(title: string, chart: Chart): Markup {
+  const description = chart.series.map((series) => described(series, chart)).join(' ');
   return markup`<figure><figcaption>${title}</figcaption>${lineChart({ ...chart, title, description })}</figure>`;
 }
 
-function described({ name, points }: Series, text: (y: number) => string): string {
+function described({ name, points }: Series, { xText, yText }: Chart): string {
   const [first, last] = [points[0], points.at(-1)];
   if (!first || !last) return `${name}: no data.`;
-  return `${name}: from ${text(first.y)} in epoch ${first.x} to ${text(last.y)} in epoch ${last.x}.`;
+  return `${name}: from ${yText(first.y)} in ${xText(first.x)} to ${yText(last.y)} in ${xText(last.x)}.`;
 }
 
 /** Returns a function that builds a series with one point per epoch, given an accessor for the metric. */

@@ -22,7 +22,7 @@ import type {
   StageRestart,
 } from '@thaw/tasks/evaluation/measurements.ts';
 import { idleText, slowExchangeText } from './advice-text.ts';
-import { epochInStage, stageOf } from './epoch-numbers.ts';
+import { epochInStage, epochText } from './epoch-numbers.ts';
 import { chosenHeadText } from './head-text.ts';
 import type { JobEvent } from './job-event.ts';
 import { leakLabel, lossSummary, metricsSummary } from './metric-text.ts';
@@ -249,8 +249,7 @@ export function restartText({ steps, initialLoss, loss, learningRate, nextLearni
 
 function rollbackText({ toEpoch }: RolledBack, run: RunSummary): string {
   if (toEpoch === null) return 'rolled back to the pretrained weights and an untrained head';
-  const to = stageOf(run, toEpoch);
-  return `rolled back to epoch ${epochInStage(run, toEpoch)} of stage "${to?.name ?? ''}"`;
+  return `rolled back to ${epochText(run, toEpoch)}`;
 }
 
 type Resumed = Extract<JobEvent, { readonly kind: 'jobResumed' }>;
@@ -275,7 +274,7 @@ type Tested = Extract<JobEvent, { readonly kind: 'tested' }>;
 
 function testedText({ test, epoch, leaked }: Tested, run: RunSummary): string {
   if (test.count === 0) return notTestedText;
-  return `test of epoch ${epochInStage(run, epoch)}: ${metricsText(test)}${leakLabel({ leaked })}`;
+  return `test of ${epochText(run, epoch)}: ${metricsText(test)}${leakLabel({ leaked })}`;
 }
 
 function metricsText(test: Metrics): string {

@@ -57,3 +57,12 @@ test('a missing event log is empty, and an incomplete last line is ignored', asy
   await writeFile(file, `${JSON.stringify(event)}\n{"kind":"epochTr`);
   assert.deepEqual(await readRunSummary(file), summaryOf(event));
 });
+
+test('a run is suspended until it continues or is resumed', () => {
+  const suspended = { kind: 'jobSuspended' };
+  const after = [{ kind: 'trainerLeft' }, { kind: 'jobUnsuspended' }, resumed];
+  assert.deepEqual(
+    after.map((event) => summaryOf(suspended, event).isSuspended),
+    [true, false, false],
+  );
+});

@@ -39,6 +39,7 @@ export interface RunSummary {
   /** The first change, from which on the run is not reproducible. */
   engineChange: EngineChange | null;
   badSamples: number;
+  isSuspended: boolean;
 }
 
 export interface StageSummary extends StageStart {
@@ -96,6 +97,7 @@ export function summarize(events: readonly JobEvent[] = []): RunSummary {
     corrections: [],
     engineChange: null,
     badSamples: 0,
+    isSuspended: false,
   };
   for (const event of events) addEvent(run, event);
   return run;
@@ -114,6 +116,7 @@ export function addEvent(run: RunSummary, event: JobEvent): void {
   switch (event.kind) {
     case 'jobStarted':
       run.stagesTotal = event.stages.length;
+      run.isSuspended = false;
       run.starts = [...run.starts, event];
       break;
     case 'jobResumed':
@@ -146,6 +149,10 @@ export function addEvent(run: RunSummary, event: JobEvent): void {
     case 'jobFailed':
       run.reachedStep = event.step ?? run.reachedStep;
       break;
+    case 'jobSuspended':
+    case 'jobUnsuspended':
+      run.isSuspended = event.kind === 'jobSuspended';
+      break;
     case 'engineChanged':
       run.engineChange ??= { step: event.step, reason: event.reason };
       break;
@@ -157,6 +164,7 @@ export function addEvent(run: RunSummary, event: JobEvent): void {
 
 function addResume(run: RunSummary, event: EventOf<'jobResumed'>): void {
   const { corrections = [] } = event;
+  run.isSuspended = false;
   run.starts = [...run.starts, event];
   run.corrections = [...run.corrections, ...corrections];
   run.stagesTotal = event.stagesTotal;

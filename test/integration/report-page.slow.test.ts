@@ -98,7 +98,7 @@ describe('the report page in a browser', { skip: noBrowser }, () => {
     });
   });
 
-  it('fits phone, desktop and print widths without horizontal page scrolling', async () => {
+  it('fits phone, desktop and print widths without horizontal page scrolling, and labels the tables that scroll', async () => {
     await opened(pages.withMistakes, async (page) => {
       await page.evaluate('document.querySelectorAll("details").forEach((one) => { one.open = true; })');
       for (const width of [390, 768, 1280]) {
@@ -109,6 +109,14 @@ describe('the report page in a browser', { skip: noBrowser }, () => {
           assert.ok(found <= width, `${found} wide at ${width}, ${media}`);
         }
       }
+      const boxes = '[...document.querySelectorAll(".scroll")]';
+      const overflows = '(box.scrollWidth > box.clientWidth)';
+      const hasLabel = '(parseFloat(getComputedStyle(box, "::before").height) > 0)';
+      for (const width of [1280, 390]) {
+        await page.show({ width, height: 900 });
+        await page.until(`${boxes}.every((box) => ${overflows} === ${hasLabel})`);
+      }
+      assert.ok(await page.evaluate(`${boxes}.some((box) => ${hasLabel})`));
     });
   });
 

@@ -202,37 +202,41 @@ function anEpoch(epoch: number, stage: number, given: object = {}): EpochMetrics
   } as unknown as EpochMetrics;
 }
 
-test('epoch charts number epochs from 1, and show stages as background bands', () => {
+test('epoch charts number epochs from 1 within their stage, and show stages as background bands', () => {
   const epochs = [anEpoch(0, 0), anEpoch(1, 0), anEpoch(2, 1, { retention: { accuracy: 0.75 } })];
   const run = {
     epochs,
     stages: [
-      { name: 'head', bestEpoch: 1 },
-      { name: 'all', bestEpoch: null },
+      { name: 'head', firstEpoch: 0, bestEpoch: 1 },
+      { name: 'all', firstEpoch: 2, bestEpoch: null },
     ],
     chosenEpoch: 1,
   };
-  assert.deepEqual(chartsFrame(run), {
+  const { xText, ...frame } = chartsFrame(run);
+  assert.equal(xText(3), 'epoch 1 of stage "all"');
+  assert.deepEqual(frame, {
+    xName: 'epochs of all stages',
     bands: [
       { name: 'head', from: 1, to: 2 },
       { name: 'all', from: 3, to: 3 },
     ],
-    mark: { x: 2, label: 'epoch 2: its weights were tested and exported' },
+    mark: { x: 2, label: 'epoch 2 of stage "head": its weights were tested and exported' },
   });
   const { charts, legend } = epochCharts(run);
   const bests = charts
     .slice(0, 1)
     .flatMap(titlesOf)
     .filter((title) => title.includes('best'));
-  assert.deepEqual(bests, ['epoch 2, validation: 2 (best of its stage)']);
+  assert.deepEqual(bests, ['epoch 2 of stage &quot;head&quot;, validation: 2 (best of its stage)']);
+  const [first, last] = ['epoch 1 of stage &quot;head&quot;', 'epoch 1 of stage &quot;all&quot;'];
   assert.deepEqual(charts.map(aboutOf), [
-    'Loss: training: from 1 in epoch 1 to 1 in epoch 3. validation: from 2 in epoch 1 to 2 in epoch 3.',
-    'Accuracy: training: from 25 % in epoch 1 to 25 % in epoch 3. validation: from 50 % in epoch 1 to 50 % in epoch 3.',
-    'Learning rate at each epoch&#39;s end: learning rate: from 0.1 in epoch 1 to 0.1 in epoch 3.',
+    `Loss: training: from 1 in ${first} to 1 in ${last}. validation: from 2 in ${first} to 2 in ${last}.`,
+    `Accuracy: training: from 25 % in ${first} to 25 % in ${last}. validation: from 50 % in ${first} to 50 % in ${last}.`,
+    `Learning rate at each epoch&#39;s end: learning rate: from 0.1 in ${first} to 0.1 in ${last}.`,
   ]);
-  assert.match(legend.text, /tested and exported \(epoch 2\)/);
+  assert.match(legend.text, /tested and exported \(epoch 2 of stage &quot;head&quot;\)/);
   const kept = previousTaskChart(run, { accuracy: 0.875 } as never).text;
-  assert.match(kept, /previous task: from 87\.5 % in epoch 0 to 75 % in epoch 3\./);
+  assert.match(kept, /previous task: from 87\.5 % in epoch 0 to 75 % in epoch 1 of stage &quot;all&quot;\./);
 });
 
 test('the metric chart plots the main validation metric, with the training curve if available', () => {
@@ -316,9 +320,10 @@ test('a confusion matrix cell shows its share of the row, and long column labels
 test("a running job's charts omit the stages that have not started", () => {
   const run = {
     epochs: [anEpoch(0, 0)],
-    stages: ['head', 'all'].map((name) => ({ name, bestEpoch: null })),
+    stages: ['head', 'all'].map((name, firstEpoch) => ({ name, firstEpoch, bestEpoch: null })),
     chosenEpoch: null,
   };
-  assert.deepEqual(chartsFrame(run), { bands: [{ name: 'head', from: 1, to: 1 }], mark: null });
+  const { bands, mark } = chartsFrame(run);
+  assert.deepEqual([bands, mark], [[{ name: 'head', from: 1, to: 1 }], null]);
   assert.doesNotMatch(epochCharts(run).legend.text, /exported/);
 });

@@ -22,6 +22,8 @@ export interface LineChart extends ChartText {
   readonly yText: (value: number) => string;
   /** Label of the x axis; "epoch" by default. */
   readonly xName?: string;
+  /** Names a position in tooltips. By default, `xName` and the number. */
+  readonly xText?: (x: number) => string;
 }
 
 export interface Series {
@@ -59,7 +61,7 @@ interface Frame {
 }
 
 export function lineChart(chart: LineChart): Markup {
-  const { id, title, description, series, bands, mark, xName = 'epoch' } = chart;
+  const { id, title, description, series, bands, mark, xName = 'epoch', xText = (x) => `${xName} ${x}` } = chart;
   const drawn = series.map(drawnSeries);
   const values = drawn.flatMap((one) => one.drawn.map(({ y }) => y));
   const axis = axisOf(values, ticksMax);
@@ -70,7 +72,7 @@ export function lineChart(chart: LineChart): Markup {
   return markup`<svg class="chart" viewBox="0 0 ${chartWidth} ${chartHeight}" role="img" aria-labelledby="${id}-title ${id}-about">
 <title id="${id}-title">${title}</title><desc id="${id}-about">${description}</desc>
 ${bands.map((band, i) => bandMarkup(band, i, frame))}${yAxis(axis, frame, chart.yText)}${xAxis(first, last, { ...frame, xName })}
-${mark ? markMarkup(mark, frame) : null}${drawn.map((one) => seriesMarkup(one, { ...frame, xName }, chart.yText))}
+${mark ? markMarkup(mark, frame) : null}${drawn.map((one) => seriesMarkup(one, frame, { ...chart, xText }))}
 </svg>`;
 }
 
@@ -134,15 +136,15 @@ function drawnSeries(series: Series): DrawnSeries {
 
 function seriesMarkup(
   { name, style, points, highlights, drawn, isFaint }: DrawnSeries,
-  frame: NamedFrame,
-  yText: (y: number) => string,
+  frame: Frame,
+  { xText, yText }: Required<Pick<LineChart, 'xText' | 'yText'>>,
 ): Insert {
   const path = drawn.map(({ x, y }, i) => `${i === 0 ? 'M' : 'L'}${px(frame.x(x))} ${px(frame.y(y))}`).join('');
   if (isFaint) return markup`<path class="faint" d="${path}"><title>${name}</title></path>`;
   const shown = points.length <= dotsMax ? drawn : drawn.filter(({ x }) => highlights.includes(x));
   const dots = shown.map(({ x, y }) => {
     const isBest = highlights.includes(x);
-    const tooltip = `${frame.xName} ${x}, ${name}: ${yText(y)}${isBest ? ' (best of its stage)' : ''}`;
+    const tooltip = `${xText(x)}, ${name}: ${yText(y)}${isBest ? ' (best of its stage)' : ''}`;
     return markup`<circle class="${isBest ? 'best' : 'dot'} line-${style}" cx="${px(frame.x(x))}" cy="${px(frame.y(y))}" r="${isBest ? 4.5 : 2.2}"><title>${tooltip}</title></circle>`;
   });
   return [markup`<path class="line line-${style}" d="${path}"/>`, dots];

@@ -143,3 +143,15 @@ it('the live page shows the loss per step and names the trainer that the others 
   }
   assert.match(textOf(await page.make()), /wait for trainer-2 100 % .* From 2\.5 at step 1 to 0\.25 at step 3\./);
 });
+
+it('the live page shows no running stage, speed or time left while the job is suspended', async () => {
+  const { page, play } = showRun(path.join(folder, 'suspended.jsonl'));
+  const shown = async () =>
+    textOf(await page.make()).match(/ (running|suspended|waiting for trainers) epochs|time left|per second/g);
+  play.gather(2);
+  assert.deepEqual(await shown(), ['time left', 'per second', ' running epochs']);
+  play.state = { ...play.state, phase: 'Suspended' };
+  assert.deepEqual(await shown(), [' suspended epochs']);
+  play.state = { ...play.state, phase: 'Gathering' };
+  assert.equal((await shown())?.at(-1), ' waiting for trainers epochs');
+});

@@ -6,6 +6,8 @@ import type { Point } from '@thaw/pages/chart/thin-points.ts';
 import { runHistory } from '@thaw/pages/run-history.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { runSeconds } from '@thaw/results/activities.ts';
+import { readReport } from '@thaw/results/run-files.ts';
 import type { RunSummary } from '@thaw/results/run-summary.ts';
 import type { JobState } from '../core/state/state.ts';
 import { openEventFile } from './event-file.ts';
@@ -59,6 +61,7 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
   const losses = createStepLosses();
   const stragglers = createStragglerDetector();
   const epochsOf = drawnEpochs(log.summary);
+  let seconds: number | null = null;
   let making: Promise<LivePage> | null = null;
   let rendered: { readonly page: LivePage; readonly at: number } | null = null;
 
@@ -66,12 +69,15 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
     // This is read before the log, so that the log of a finished job has its last event.
     const isOver = job.ended;
     await events.readNew((event) => logEvent(log, event));
+    // The page still shows the outcome if the report has been moved.
+    if (job.state.phase === 'Succeeded') seconds ??= await readReport(out).then(runSeconds, () => null);
     const { state } = job;
     const page = livePage({
       state,
       status: job.status(),
       isOver,
       log,
+      seconds,
       out,
       isOutElsewhere,
       heartbeat: (incarnation) => job.heartbeat(incarnation),

@@ -17,6 +17,8 @@ export interface LiveData {
   /** The last heartbeat of a trainer, by its incarnation. */
   readonly heartbeat: (incarnation: string) => Heartbeat__Output | null;
   readonly log: RunLog;
+  /** The run's time according to its report; null without a report. */
+  readonly seconds: number | null;
   /** Metrics of the newest trained epoch; null before the first. */
   readonly lastEpoch: EpochMetrics | null;
   /** Charts over the epochs; null before the first epoch's end. */

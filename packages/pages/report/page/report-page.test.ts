@@ -138,8 +138,8 @@ describe('the report page', () => {
     const places = [...section.matchAll(/<circle [^>]*cx="([\d.]+)"/g)].map(([, x]) => Number(x));
     assert.ok(places.length === 5 && places.every((x) => x > plotLeft), `${places}: beside the axis' numbers`);
     assert.match(section, /text-anchor="middle">0<\/text>/);
-    assert.match(section, /previous task: from 90 % in epoch 0 to 80 % in epoch 4/);
-    assert.match(section, /tested and exported \(epoch 4\)/);
+    assert.match(section, /previous task: from 90 % in epoch 0 to 80 % in epoch 2 of stage &quot;block&quot;/);
+    assert.match(section, /tested and exported \(epoch 2 of stage &quot;block&quot;\)/);
     assert.match(section, /<td class="number">60\.0 %<\/td><td class="number">30\.0<\/td>/);
   });
 
@@ -154,7 +154,7 @@ describe('the report page', () => {
     const page = reportPage({ ...plain, job, report: { ...plain.report, ranking, stages } });
     assert.match(page, /<section id="ranking"[\s\S]*256 training samples[\s\S]*block_16[\s\S]*0\.25/);
     assert.match(page, /<code>block\(block_16\)<\/code>/);
-    assert.match(page, /<dt>rolled back<\/dt><dd>[^<]* epoch 2:/);
+    assert.match(page, /<dt>rolled back<\/dt><dd>[^<]* epoch 2 of stage &quot;head&quot;:/);
     assert.match(page, /fine-tuned in 1 stage;/);
   });
 

@@ -3,6 +3,7 @@
 // in a different number. A running coordinator takes the same path when every trainer that held the state is lost.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { withFirstEpochs } from '@thaw/results/epoch-numbers.ts';
 import { assignChunks } from '../extraction/chunks.ts';
 import { wantedNow } from '../membership/choose-members.ts';
 import { resumedCompilation } from '../membership/compilation.ts';
@@ -109,10 +110,7 @@ function positionOf({ schedule, step }: Checkpoint): Partial<JobState> {
 
 /** Summarizes the stages trained before the resume, for progress displays. */
 function stagesOf({ stages, plan }: JobState) {
-  let next = 0;
-  return stages.map(({ stage, best, epochsDone, epochs }) => {
-    const firstEpoch = next;
-    next += epochsDone;
+  return withFirstEpochs(stages, ({ epochsDone }) => epochsDone).map(({ stage, best, firstEpoch, epochs }) => {
     const validation = epochs.find(({ epoch }) => epoch === best?.epoch)?.validation ?? null;
     return {
       stage,

@@ -60,15 +60,17 @@ function progressMarkup({ status }: LiveData): Insert {
   const known = (value: number, text: string): string => (value > 0 ? text : none);
   const percent = (Math.floor(1000 * ratio) / 10).toFixed(1);
   const bottleneck = describeBottleneck(progress);
+  // A suspended job has neither a speed nor a time left.
+  const whileWorking = (tile: Tile): Tile[] => (status.state === 'Suspended' ? [] : [tile]);
   return [
     markup`<progress max="100" value="${percent}" aria-label="done">${percent} %</progress>`,
     tiles([
       ['done', `${percent} %`, 'of the whole job'],
-      [
+      ...whileWorking([
         'time left',
         known(remainingSeconds, durationWithUnits(remainingSeconds)),
         bottleneck ? `bottleneck: ${bottleneck}` : 'at the current speed',
-      ],
+      ]),
       ['training loss', known(loss, metricValueText(loss)), trained && loss > 0 ? namedMetricText(trained) : ''],
       validation && validated
         ? [
@@ -77,11 +79,11 @@ function progressMarkup({ status }: LiveData): Insert {
             `loss ${metricValueText(validation.loss)}`,
           ]
         : ['validation', none, 'after the first epoch'],
-      [
+      ...whileWorking([
         `${paceUnit} per second`,
         known(pace, rateText(pace)),
         `learning rate ${known(learningRate, shortText(learningRate))}`,
-      ],
+      ]),
       trainers,
     ]),
   ];
@@ -95,6 +97,7 @@ function tiles(shown: readonly Tile[]): Markup {
 
 /** Describes a run's bottlenecks, one sentence each. Reports only measured facts, never generic advice. */
 export function delays(data: LiveData): string[] {
+  if (data.status.state === 'Suspended') return [];
   return [
     ...missingTrainers(data),
     ...scalingAdvice(data),
@@ -107,7 +110,7 @@ export function delays(data: LiveData): string[] {
 }
 
 function missingTrainers({ status: { state, trainersReady, trainersWanted } }: LiveData): string[] {
-  if (state === 'Gathering' || state === 'Suspended' || trainersReady >= trainersWanted) return [];
+  if (state === 'Gathering' || trainersReady >= trainersWanted) return [];
   const verb = trainersReady === 1 ? 'is' : 'are';
   return [`Only ${trainersReady} of ${countText(trainersWanted, 'trainer')} ${verb} ready.`];
 }

@@ -1,4 +1,4 @@
-// The stages of the schedule: done, reused, running or pending.
+// The stages of the schedule: done, reused, running, suspended or pending.
 
 import { durationWithUnits } from '@thaw/common/text/number-text.ts';
 import { epochsOf, type StagePlan } from '@thaw/job/job-plan.ts';
@@ -9,21 +9,24 @@ import { dueStages } from '../../core/state/accepted-stages.ts';
 import type { StageRecord } from '../../core/state/stage-record.ts';
 import type { LiveData } from '../live-data.ts';
 
-export function stagesSection({ state, isOver }: LiveData): Section {
+export function stagesSection(data: LiveData): Section {
+  const { state, isOver } = data;
   const cards = dueStages(state).map((plan, index) => {
     const record = state.stages.find(({ stage }) => stage === index) ?? null;
-    const words = record ? stageStatus(record, isOver) : isOver ? 'not started' : 'pending';
+    const words = record ? stageStatus(record, data) : isOver ? 'not started' : 'pending';
     const facts = record ? recordFacts(plan, record) : [atMost(plan)];
     return markup`<article class="${words === 'running' ? 'current' : 'other'}"><h3><span class="ordinal">${index + 1}</span> ${plan.name} <em class="phase">${words}</em></h3>${factList(facts)}</article>`;
   });
   return { id: 'stages', title: 'Stages', body: markup`<div class="cards">${cards}</div>` };
 }
 
-function stageStatus({ reused, rolledBack, endedAt }: StageRecord, isOver: boolean): string {
+function stageStatus({ reused, rolledBack, endedAt }: StageRecord, { state, isOver }: LiveData): string {
   if (rolledBack) return 'rolled back';
   if (reused) return 'reused';
   if (endedAt !== null) return 'done';
-  return isOver ? 'not finished' : 'running';
+  if (isOver) return 'not finished';
+  if (state.phase === 'Suspended') return 'suspended';
+  return state.phase === 'Gathering' ? 'waiting for trainers' : 'running';
 }
 
 function atMost(plan: StagePlan): Fact {

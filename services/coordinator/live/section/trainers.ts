@@ -17,6 +17,8 @@ interface Row {
 export function trainersSection({ state, heartbeat, isOver }: LiveData): Section {
   const frame = { id: 'trainers', title: 'Trainers' };
   if (isOver) return { ...frame, body: note('The run has ended and all trainers have exited.') };
+  if (state.phase === 'Suspended')
+    return { ...frame, body: note('The job is suspended and has released its trainers.') };
   if (state.members.length === 0) return { ...frame, body: note('No trainers are connected.') };
   const members = state.members.toSorted((a, b) => compareNumbered(a.name, b.name));
   const rows = members.map(

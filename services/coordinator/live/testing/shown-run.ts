@@ -19,7 +19,7 @@ export interface ShownRun {
   write(): Promise<void>;
 }
 
-export function showRun(eventsFile: string, plan: Partial<JobPlan> = {}): ShownRun {
+export function showRun(eventsFile: string, plan: Partial<JobPlan> = {}, out = '/out/digits'): ShownRun {
   const play = new JobDriver(aPlan(plan));
   const beats = new Map<string, Heartbeat__Output>();
   let written = 0;
@@ -38,7 +38,7 @@ export function showRun(eventsFile: string, plan: Partial<JobPlan> = {}): ShownR
     play,
     job,
     beats,
-    page: openJobPage({ job, eventsFile, out: '/out/digits', isOutElsewhere: false, clock }),
+    page: openJobPage({ job, eventsFile, out, isOutElsewhere: false, clock }),
     async write() {
       const fresh = play.state.outbox.filter(({ sequence }) => sequence > written);
       written = fresh.at(-1)?.sequence ?? written;

@@ -1,9 +1,10 @@
 // Curves of losses, accuracies and the learning rate over the epochs, with the stages as a background.
 
 import { countText, durationWithUnits, metricValueText, shortText } from '@thaw/common/text/number-text.ts';
+import { epochInStage, stagesOfReport } from '@thaw/results/epoch-numbers.ts';
 import { metricText, namedMetricsIn } from '@thaw/results/metric-text.ts';
 import type { EpochMetrics } from '@thaw/results/run-summary.ts';
-import { type ChartedRun, chartsMarkup, epochCharts } from '../../../epoch-charts.ts';
+import { type ChartedRun, chartsMarkup, earlyEpochNotes, epochCharts } from '../../../epoch-charts.ts';
 import { type Insert, type Markup, markup } from '../../../markup.ts';
 import { type Column, collapsible, note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
@@ -11,17 +12,26 @@ import type { PageData } from '../page-data.ts';
 /** Maximum number of rows in the epoch table. The event log has all epochs. */
 const rowsMax = 1000;
 
-export function curvesSection({ report, history }: Pick<PageData, 'report' | 'history'>): Section {
+export function curvesSection({
+  report,
+  history,
+  job,
+}: Pick<PageData, 'report' | 'history'> & Partial<Pick<PageData, 'job'>>): Section {
   const { epochs, epochsMissing } = history;
   const charts: Insert =
     epochs.length === 0 ? note('No epoch was trained.') : chartsMarkup(epochCharts(chartedRun(report, epochs)));
   const missing = epochsMissing > 0 ? note(`No metrics were recorded for ${countText(epochsMissing, 'epoch')}.`) : null;
-  return { id: 'curves', title: 'Training', body: [charts, missing, epochTable(report, epochs)] };
+  const early = earlyEpochNotes(job?.stages.slice(0, report.stages.length) ?? []);
+  return { id: 'curves', title: 'Training', body: [charts, early, missing, epochTable(report, epochs)] };
 }
 
-export function chartedRun({ stages, test }: PageData['report'], epochs: readonly EpochMetrics[]): ChartedRun {
-  const shown = stages.map(({ name, best }) => ({ name, bestEpoch: best.epoch }));
-  return { epochs, stages: shown, chosenEpoch: test.epoch };
+export function chartedRun(report: PageData['report'], epochs: readonly EpochMetrics[]): ChartedRun {
+  const stages = stagesOfReport(report).stages.map(({ name, firstEpoch, best }) => ({
+    name,
+    firstEpoch,
+    bestEpoch: best.epoch,
+  }));
+  return { epochs, stages, chosenEpoch: report.test.epoch };
 }
 
 type EpochColumn = Column<EpochMetrics>;
@@ -41,7 +51,8 @@ function metricColumns(epochs: readonly EpochMetrics[]): EpochColumn[] {
   ];
 }
 
-function epochTable({ stages }: PageData['report'], epochs: readonly EpochMetrics[]): Markup {
+function epochTable(report: PageData['report'], epochs: readonly EpochMetrics[]): Markup {
+  const { stages } = stagesOfReport(report);
   const stride = Math.max(1, Math.ceil(epochs.length / rowsMax));
   const bests = new Set(stages.map(({ best }) => best.epoch));
   const rows = epochs.filter(({ epoch }, i) => i % stride === 0 || i === epochs.length - 1 || bests.has(epoch));
@@ -49,7 +60,11 @@ function epochTable({ stages }: PageData['report'], epochs: readonly EpochMetric
     caption: 'Metrics per epoch',
     rows,
     columns: [
-      { title: 'epoch', isNumber: true, cell: ({ epoch }) => `${epoch + 1}${bests.has(epoch) ? ' ★' : ''}` },
+      {
+        title: 'epoch',
+        isNumber: true,
+        cell: ({ epoch }) => `${epochInStage({ stages }, epoch)}${bests.has(epoch) ? ' ★' : ''}`,
+      },
       { title: 'stage', cell: ({ stage }) => stages[stage]?.name ?? '' },
       numberColumn('training loss', ({ loss }) => loss, metricValueText),
       numberColumn('validation loss', ({ validation }) => validation?.loss, metricValueText),

@@ -2,21 +2,22 @@
 // training and after each epoch. Only jobs with `retention` have it.
 
 import { countText, shareText } from '@thaw/common/text/number-text.ts';
+import { epochInStage, type Staged } from '@thaw/results/epoch-numbers.ts';
 import type { EpochMetrics } from '@thaw/results/run-summary.ts';
 import { legend } from '../../../chart/legend.ts';
-import { previousTaskChart } from '../../../epoch-charts.ts';
+import { chosenLegend, previousTaskChart } from '../../../epoch-charts.ts';
 import { markup } from '../../../markup.ts';
 import { collapsible, note, numberColumn, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 import { chartedRun } from './curves.ts';
 
 export function forgettingSection({ report, history }: Pick<PageData, 'report' | 'history'>): readonly Section[] {
-  const { oldTask, test } = report;
+  const { oldTask } = report;
   if (!oldTask) return [];
   const { before, after, maxDrop, onExceed } = oldTask;
   const epochs = history.epochs.filter(({ retention }) => retention !== null);
-  const chosen = test.epoch + 1;
-  const chart = previousTaskChart(chartedRun(report, history.epochs), before);
+  const run = chartedRun(report, history.epochs);
+  const chart = previousTaskChart(run, before);
   const afterText = after ? `; with the exported weights it is ${shareText(after.accuracy)}` : '';
   const rule =
     maxDrop === null
@@ -24,21 +25,22 @@ export function forgettingSection({ report, history }: Pick<PageData, 'report' |
       : `A stage ${onExceed === 'stop' ? 'ends' : 'is rolled back'} when this accuracy drops by more than ${pointsText(maxDrop)} points.`;
   const legendMarkup = legend([
     { name: 'previous task (epoch 0: before training)', swatch: { kind: 'line', style: 2 } },
-    { name: `tested and exported (epoch ${chosen})`, swatch: { kind: 'mark' } },
+    ...chosenLegend(run),
   ]);
   const body = markup`<div class="halves"><div>${chart}${legendMarkup}</div><div>
 <p>Before training, the pretrained classifier's accuracy was ${shareText(before.accuracy)} on ${countText(before.count, 'sample')} of the previous task${afterText}. ${rule}</p>
 ${note('The pretrained classifier head is unchanged, so any drop comes from fine-tuning the backbone. The trained model contains only the new head.')}
-${collapsible('Forgetting as a table', epochTable(epochs))}</div></div>`;
+${collapsible('Forgetting as a table', epochTable(run, epochs))}</div></div>`;
   return [{ id: 'forgetting', title: 'Forgetting', body }];
 }
 
-function epochTable(epochs: readonly EpochMetrics[]) {
+function epochTable(run: Staged, epochs: readonly EpochMetrics[]) {
   return tableMarkup<EpochMetrics>({
     caption: 'Accuracy on the previous task after each epoch',
     rows: epochs,
     columns: [
-      { title: 'epoch', isNumber: true, cell: ({ epoch }) => String(epoch + 1) },
+      { title: 'epoch', isNumber: true, cell: ({ epoch }) => String(epochInStage(run, epoch)) },
+      { title: 'stage', cell: ({ stage }) => run.stages[stage]?.name ?? '' },
       numberColumn('previous task', ({ retention }) => retention?.accuracy, shareText),
       numberColumn('points lost', ({ retention }) => retention?.drop, pointsText),
     ],

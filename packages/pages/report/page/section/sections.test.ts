@@ -69,7 +69,7 @@ test("the epoch table has a row per epoch, with a star on each stage's best epoc
   // Of ten samples 5, 8, 7 and 9 were right.
   assert.match(words, / 1 head [\d.]+ 0\.5000 60\.0 % 50\.0 %/);
   assert.match(words, / 2 ★ head [\d.]+ 0\.2000 60\.0 % 80\.0 %/);
-  assert.match(words, / 3 block .* 4 ★ block [\d.]+ 0\.1000 60\.0 % 90\.0 %/);
+  assert.match(words, / 1 block .* 2 ★ block [\d.]+ 0\.1000 60\.0 % 90\.0 %/);
 });
 
 test('the feature cache section shows cache usage and omits counters that are zero', () => {
@@ -146,7 +146,7 @@ test('the report shows the gradient-to-weight ratio by which each model block wa
 
 test('the per-class table shows which other class each class is most often confused with', () => {
   const words = wordsOf(testResultsSection(data({}, { ...someTest(['cat', 'dog', 'cow']), badSamples: 1 })));
-  assert.match(words, / epoch 4, .* 30 held-out .* 1 unreadable /);
+  assert.match(words, / epoch 2 of stage &quot;block&quot;, .* 30 held-out .* 1 unreadable /);
   assert.match(words, / cat 90\.0 % 90\.0 % 0\.9000 10 dog \(1\) dog 90\.0 % 90\.0 % 0\.9000 10 cow \(1\)/);
 });
 
@@ -192,7 +192,7 @@ test('the calibration section warns about overconfident and underconfident bins 
 });
 
 test('the epoch table is thinned out for a run of more than 1,000 epochs', () => {
-  const shown = data();
+  const shown = data({ stages: usual.report.stages.map((stage, i) => ({ ...stage, epochs: i === 0 ? 1002 : 0 })) });
   const epochs = Array.from({ length: 1002 }, (_, epoch) => ({ ...shown.history.epochs[0], epoch, validation: null }));
   const words = wordsOf(curvesSection({ ...shown, history: { epochs, epochsMissing: 0 } } as PageData));
   const numbers = [...words.matchAll(/(\d+)(?: ★)? head [\d.]+ –/g)].map(([, number]) => Number(number));
@@ -211,7 +211,7 @@ test('the forgetting section has a row for each epoch that evaluated the previou
   const retention = { accuracy: 0.85, drop: 0.05 };
   const epochs = shown.history.epochs.map((one) => (one.epoch === 2 ? { ...one, retention } : one));
   const [words = ''] = forgettingSection({ ...shown, history: { epochs, epochsMissing: 0 } } as PageData).map(wordsOf);
-  assert.match(words, /50 samples of the previous task\. .* points lost 3 85\.0 % 5\.0$/);
+  assert.match(words, /50 samples of the previous task\. .* points lost 1 block 85\.0 % 5\.0$/);
 });
 
 test('a decrease in loss is shown as an improvement for the stage', () => {
@@ -324,7 +324,7 @@ test("a rolled-back stage's summary shows its metric drop and the state that was
     return JSON.stringify(stagesSection(data({ stages: [head, undone] })).body).split('<article>')[2] ?? '';
   };
   assert.match(card(1, null), /"worse\\">−10\.0 points.*<dd>2<\/dd>.*pretrained weights.*untrained head:/);
-  assert.match(card(4, 1), /<dd>2<\/dd>.*to the state of epoch 2:/);
+  assert.match(card(4, 1), /<dd>2<\/dd>.*to the state of epoch 2 of stage &quot;head&quot;:/);
 });
 
 test('the report header shows the test accuracy, run time, step count and trainer count', () => {

@@ -9,6 +9,7 @@ import {
   none,
   shortText,
 } from '@thaw/common/text/number-text.ts';
+import { epochText, type StageStart, stagesOfReport } from '@thaw/results/epoch-numbers.ts';
 import { restartText } from '@thaw/results/event-text.ts';
 import { metricDeltaText, metricText, metricTitle } from '@thaw/results/metric-text.ts';
 import type { EpochMetrics } from '@thaw/results/run-summary.ts';
@@ -27,7 +28,7 @@ const partNames = ['data', 'features', 'compute', 'exchange', 'apply'] as const 
 const restName = 'evaluate, store, wait';
 
 export function stagesSection(data: PageData): Section {
-  const { stages } = data.report;
+  const { stages } = stagesOfReport(data.report);
   const cards = stages.map((stage, index) => stageCard(data, stage, index));
   return { id: 'stages', title: 'Stages', body: [markup`<div class="cards">${cards}</div>`, timeBreakdown(data)] };
 }
@@ -66,12 +67,11 @@ function throughputFacts({ history }: Stage): Fact[] {
   return median === undefined ? [] : [['throughput', `${shortText(median)} TFLOP/s per GPU`]];
 }
 
-function stageCard(data: PageData, stage: Stage, index: number): Markup {
+function stageCard(data: PageData, stage: Stage & StageStart, index: number): Markup {
   const resolved = data.job.stages[index];
   const stageEpochs = epochsOf(data, index);
   const bytes = stageEpochs.reduce((sum, { reducedBytes }) => sum + (reducedBytes ?? 0), 0);
-  // Number the epoch within the stage, not within the possibly incomplete history.
-  const bestInStage = stage.best.epoch - epochsBefore(data, index) + 1;
+  const bestInStage = stage.best.epoch - stage.firstEpoch + 1;
   const trainablePatterns = shownSelection(data.job, data.report, index).flatMap((pattern, i) => [
     i === 0 ? '' : ', ',
     markup`<code>${pattern}</code>`,
@@ -96,7 +96,7 @@ ${factList([
   ['gradients reduced', bytesText(bytes)],
   ['ended because', stage.ended],
   ...(stage.restarts ?? []).map((restart): Fact => ['restarted', restartText(restart)]),
-  ...rolledBackFacts(stage),
+  ...rolledBackFacts(data, stage),
 ])}</article>`;
 }
 
@@ -113,10 +113,13 @@ function reusedFacts({ reused }: Stage): Fact[] {
   return [['reused', `trained by ${job} on ${dateText(Date.parse(trainedAt))} and loaded from the cache`]];
 }
 
-function rolledBackFacts({ rolledBack }: Stage): Fact[] {
+function rolledBackFacts({ report }: PageData, { rolledBack }: Stage): Fact[] {
   if (!rolledBack) return [];
   const { toEpoch } = rolledBack;
-  const to = toEpoch === null ? 'the pretrained weights and an untrained head' : `the state of epoch ${toEpoch + 1}`;
+  const to =
+    toEpoch === null
+      ? 'the pretrained weights and an untrained head'
+      : `the state of ${epochText(stagesOfReport(report), toEpoch)}`;
   return [['rolled back', `to ${to}: this stage is not part of the trained model`]];
 }
 
@@ -149,10 +152,6 @@ function metricsBefore(data: PageData, index: number): Metrics | undefined {
 function deltaMarkup(metric: string, change: number): Markup {
   const isBetter = isLowerBetter(metric) ? change < 0 : change > 0;
   return markup`<em class="${change === 0 ? 'same' : isBetter ? 'better' : 'worse'}">${metricDeltaText(metric, change)}</em>`;
-}
-
-function epochsBefore({ report }: PageData, stage: number): number {
-  return report.stages.slice(0, stage).reduce((sum, { epochs }) => sum + epochs, 0);
 }
 
 function epochsOf({ history }: PageData, stage: number): EpochMetrics[] {

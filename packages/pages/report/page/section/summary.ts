@@ -9,6 +9,7 @@ import {
   shareText,
 } from '@thaw/common/text/number-text.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
+import { runSeconds } from '@thaw/results/activities.ts';
 import { uncertaintyText } from '@thaw/results/concerns.ts';
 import { metricText, metricTitle, namedMetricsIn } from '@thaw/results/metric-text.ts';
 import type { Report, TestReport } from '@thaw/results/report.ts';
@@ -45,7 +46,7 @@ export function summaryHeader({ report, origin, endedAt, history }: PageData): M
   ];
   const tiles: Tile[] = [
     ...(test.count === 0 ? [] : testTiles),
-    ['time', durationWithUnits(seconds.total), `${durationWithUnits(seconds.training)} of it training`],
+    ['time', durationWithUnits(runSeconds(report)), `${durationWithUnits(seconds.training)} of it training`],
     ['steps', groupedText(steps), `in ${countText(history.epochs.length + history.epochsMissing, 'epoch')}${reused}`],
     ['trainers', String(trainers.length), report.engineClass.device],
   ];

@@ -1,6 +1,7 @@
 // Report section with the test set's confusion matrix and per-class metrics.
 
 import { countText, groupedText, metricValueText, none, shareText } from '@thaw/common/text/number-text.ts';
+import { epochText, stagesOfReport } from '@thaw/results/epoch-numbers.ts';
 import { type ClassifierTest, classifierTest, type TestReport } from '@thaw/results/report.ts';
 import type { ConfusedPair, MetricTable } from '@thaw/tasks/evaluation/test-details.ts';
 import { testViewsText } from '@thaw/tasks/modalities/test-views.ts';
@@ -50,8 +51,12 @@ function classTables(test: Test): Markup {
   return markup`<div class="fitted"><div><h3>Confusion matrix</h3>${confusion}</div><div><h3>Per-class metrics</h3>${classTable(test)}</div></div>`;
 }
 
-function testSummaryNote({ test: { epoch, count, badSamples }, testViews }: PageData['report']): Markup {
-  const summary = `The weights of epoch ${epoch + 1}, evaluated on ${countText(count, 'held-out test sample')}.`;
+function testSummaryNote(report: PageData['report']): Markup {
+  const {
+    test: { epoch, count, badSamples },
+    testViews,
+  } = report;
+  const summary = `The weights of ${epochText(stagesOfReport(report), epoch)}, evaluated on ${countText(count, 'held-out test sample')}.`;
   const unreadable = badSamples > 0 ? ` ${countText(badSamples, 'unreadable sample')} skipped.` : '';
   const viewsText = testViews ? ` Predictions are averaged over ${testViewsText(testViews)}.` : '';
   return note(`${summary}${viewsText}${unreadable}`);
