@@ -6,11 +6,11 @@ const light = `--page:#fff;--text:#161b22;--muted:#57606a;--rule:#d5dbe5;--card:
 const dark = `--page:#0f1318;--text:#e6eaf0;--muted:#9aa5b1;--rule:#2d3540;--card:#171c23;--accent:#6ea8fe;--good:#4ade80;--bad:#ff8f80;${chartColors.dark}`;
 
 /**
- * A box that scrolls sideways has a shadow at each edge that hides content. The covers move with the content, and so hide
- * the shadow at either end. A table also gets a label, whose animation runs only while the box overflows.
+ * A box that scrolls has a shadow at the edges that hide content. The covers move with the content, and so hide
+ * the shadow at either end. A table also gets a label, whose animation runs only while the box is too narrow.
  */
 const scrollHints = `
-.scroll,nav ul{background:linear-gradient(90deg,var(--page) 50%,transparent) left/2.5rem 100% local no-repeat,linear-gradient(270deg,var(--page) 50%,transparent) right/2.5rem 100% local no-repeat,linear-gradient(90deg,#8889,transparent) left/1rem 100% no-repeat,linear-gradient(270deg,#8889,transparent) right/1rem 100% no-repeat}
+.scroll,nav ul{background:linear-gradient(90deg,var(--page) 50%,transparent) left/2.5rem 100% local no-repeat,linear-gradient(270deg,var(--page) 50%,transparent) right/2.5rem 100% local no-repeat,linear-gradient(90deg,#8889,transparent) left/1rem 100% no-repeat,linear-gradient(270deg,#8889,transparent) right/1rem 100% no-repeat,linear-gradient(0deg,var(--page) 50%,transparent) bottom/100% 2.5rem local no-repeat,linear-gradient(0deg,#8889,transparent) bottom/100% 1rem no-repeat}
 @supports (animation-timeline:scroll()){
 .scroll::before{content:"Scroll sideways for more columns →"/"";display:block;position:sticky;left:0;height:0;overflow:hidden;color:var(--accent);font-size:.8rem;animation:overflowing both;animation-timeline:scroll(nearest inline)}
 @keyframes overflowing{from,to{height:1.4rem}}
@@ -71,8 +71,8 @@ input,textarea{max-width:100%;font:inherit}
 code{font:.9em ui-monospace,SFMono-Regular,Menlo,Consolas,monospace;overflow-wrap:anywhere}
 pre{background:var(--card);border:1px solid var(--rule);border-radius:8px;padding:.75rem 1rem;overflow:auto;max-height:28rem;margin:.6rem 0}
 pre code{overflow-wrap:normal}
-.scroll{overflow:auto;max-height:34rem}
-.scroll:has(.heat){max-height:none}
+.scroll{overflow:auto}
+.scroll:where(:has(table:not(.heat) tr:nth-child(17))){max-height:34rem}
 @media screen{${scrollHints}}
 table{border-collapse:collapse;font-size:.9rem;font-variant-numeric:tabular-nums;width:100%}
 caption{text-align:left;color:var(--muted);font-size:.85rem;padding-bottom:.35rem}
