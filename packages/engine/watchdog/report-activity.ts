@@ -2,8 +2,8 @@
 // blocked in a call. watch-child.ts reads it.
 
 import { Worker } from 'node:worker_threads';
+import { type Activity, callKinds, reportMilliseconds } from '@thaw/common/failures/hang-detector.ts';
 import type { EngineObserver } from '../create-engine.ts';
-import { type Activity, callKinds, reportMilliseconds } from './hang-detector.ts';
 
 /** The positions in shared memory. */
 const at = { kind: 0, calls: 1, turns: 2 } as const;

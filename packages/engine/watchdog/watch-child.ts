@@ -6,8 +6,8 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { hangDetector, noActivity, reportMilliseconds } from '@thaw/common/failures/hang-detector.ts';
 import { exitSeconds } from '@thaw/common/failures/time-limits.ts';
-import { hangDetector, noActivity, reportMilliseconds } from './hang-detector.ts';
 import { parseActivity } from './report-activity.ts';
 
 /** Calls `onHang` at most once, with a description. The child reports to the pipe `descriptor`. Returns a stop function. */

@@ -1,6 +1,7 @@
 // Failure detector for trainers, in memory and based on monotonic time. If the coordinator itself stalls, the deadlines
 // are extended by that time. A trainer that waits for another one or for data never counts as hung.
 
+import { CallTimer, callKindOf, limitMilliseconds } from '@thaw/common/failures/hang-detector.ts';
 import { hangTimeout } from '@thaw/common/failures/time-limits.ts';
 import type { CoreEvent } from '../core/state/events.ts';
 
@@ -57,10 +58,7 @@ interface Activity {
   /** When the trainer last ticked in its current phase. */
   tickedAt: number | null;
   slowestTickMilliseconds: number;
-  /** When the current GPU call was first reported. */
-  calledAt: number;
-  /** Excludes compilations, unlike the ticks of the determinism check. */
-  slowestCallMilliseconds: number;
+  readonly calls: CallTimer;
 }
 
 export function createLiveness(): Liveness {
@@ -115,15 +113,14 @@ function newActivity(now: number): Activity {
     movedAt: now,
     tickedAt: null,
     slowestTickMilliseconds: 0,
-    calledAt: now,
-    slowestCallMilliseconds: 0,
+    calls: new CallTimer(),
   };
 }
 
 function extendDeadlines(activity: Activity, late: number): void {
   activity.seenAt += late;
   activity.movedAt += late;
-  activity.calledAt += late;
+  activity.calls.extend(late);
   if (activity.tickedAt !== null) activity.tickedAt += late;
   if (activity.closedAt !== null) activity.closedAt += late;
 }
@@ -132,7 +129,8 @@ function noteWork(activity: Activity, work: Work, now: number): void {
   const before = activity.work;
   activity.work = work;
   noteTicks(activity, { before, work, now });
-  noteCalls(activity, { before, work, now });
+  const { phase, deviceCall, isCompiling } = work;
+  activity.calls.observe(`${phase} ${deviceCall} ${isCompiling}`, callKindOf(deviceCall, isCompiling), now);
   const samePhase = before !== null && before.phase === work.phase && isExpectedToTick(before);
   if (samePhase && isExpectedToTick(work) && before.ticks === work.ticks) return;
   if (samePhase && before.ticks !== work.ticks) noteTick(activity, now - activity.movedAt);
@@ -150,22 +148,6 @@ function noteTicks(
     if (activity.tickedAt !== null && !isExpectedToTick(before)) noteTick(activity, now - activity.tickedAt);
     activity.tickedAt = now;
   }
-}
-
-function noteCalls(
-  activity: Activity,
-  { before, work, now }: { readonly before: Work | null; readonly work: Work; readonly now: number },
-): void {
-  if (
-    before &&
-    before.deviceCall === work.deviceCall &&
-    before.phase === work.phase &&
-    before.isCompiling === work.isCompiling
-  )
-    return;
-  if (before?.deviceCall && !before.isCompiling)
-    activity.slowestCallMilliseconds = Math.max(activity.slowestCallMilliseconds, now - activity.calledAt);
-  activity.calledAt = now;
 }
 
 function noteTick(activity: Activity, milliseconds: number): void {
@@ -190,21 +172,20 @@ function lossOf(activity: Activity, now: number): Omit<Loss, 'incarnation'> | nu
 }
 
 function stallOf(
-  { movedAt, calledAt, slowestTickMilliseconds, slowestCallMilliseconds }: Activity,
+  { movedAt, slowestTickMilliseconds, calls }: Activity,
   work: Work,
   now: number,
 ): Omit<Loss, 'incarnation'> | null {
-  const { phase, deviceCall, isCompiling, awaitsInput } = work;
+  const { phase, isCompiling, awaitsInput } = work;
   const loadingSeconds = isCompiling ? hangTimeout.compilingSeconds : hangTimeout.aloneSeconds;
   const seconds = phase === 'loading' ? loadingSeconds : hangTimeout.seconds;
-  const timeout = (slowest: number): number => Math.max(1000 * seconds, hangTimeout.slowestTimes * slowest);
-  const since = (time: number): string => `${Math.round((now - time) / 1000)} s`;
   // A GPU call waits for neither peers nor data, so it has a limit in every phase.
-  if (deviceCall && now - calledAt >= timeout(slowestCallMilliseconds))
-    return { reason: `hung in ${phase}: the GPU has not responded for ${since(calledAt)}`, isHung: true };
-  if (!isExpectedToTick(work) || now - movedAt < timeout(Math.max(slowestTickMilliseconds, slowestCallMilliseconds)))
-    return null;
+  const hang = calls.hang(now, seconds);
+  if (hang) return { reason: `hung in ${phase}: ${hang}`, isHung: true };
+  const limit = limitMilliseconds(seconds, Math.max(slowestTickMilliseconds, calls.slowestMilliseconds));
+  if (!isExpectedToTick(work) || now - movedAt < limit) return null;
+  const since = `${Math.round((now - movedAt) / 1000)} s`;
   // A stalled volume or decoder may recover, so the others only take over the trainer's work.
-  if (awaitsInput) return { reason: `stalled in ${phase}: no data for ${since(movedAt)}`, isHung: false };
-  return { reason: `hung in ${phase}: no progress for ${since(movedAt)}`, isHung: true };
+  if (awaitsInput) return { reason: `stalled in ${phase}: no data for ${since}`, isHung: false };
+  return { reason: `hung in ${phase}: no progress for ${since}`, isHung: true };
 }

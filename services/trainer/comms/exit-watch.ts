@@ -2,7 +2,7 @@
 // coordinator no longer watches such a trainer, whose process would otherwise hold its GPU forever.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { hangDetector } from '@thaw/engine/watchdog/hang-detector.ts';
+import { callKindOf, hangDetector } from '@thaw/common/failures/hang-detector.ts';
 import type { ProgressBoard } from '@thaw/training/link/progress-board.ts';
 
 export interface ExitWatch {
@@ -26,7 +26,7 @@ export function exitWatch(
     beat() {
       if (!isStarted) return;
       const [call, isCompiling] = [board.get('deviceCall'), board.isCompiling()];
-      const kind = call === 0 ? 'none' : isCompiling ? 'compilation' : 'call';
+      const kind = callKindOf(call, isCompiling);
       // A compilation counts as a separate call. `turns` always advances, so only GPU calls have a limit.
       const found = detect({ kind, calls: isCompiling ? -call : call, turns: ++turns, cpuMicroseconds: 0 });
       if (found !== null) onHang(new ThawError('TrainerHung', `hung while exiting: ${found}`));
