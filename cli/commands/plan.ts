@@ -14,16 +14,16 @@ import {
 } from '@thaw/common/text/number-text.ts';
 import { measureJob } from '@thaw/inference/process/inference-process.ts';
 import type { ClipCost } from '@thaw/plan/clip-costs.ts';
+import { relativeSpeedOf, slowdownsOf } from '@thaw/plan/device-profile.ts';
 import { explainJob, sideEffects } from '@thaw/plan/explain-job.ts';
 import { plannedCacheWarnings } from '@thaw/plan/feature-space.ts';
 import { gpuReserveBytes } from '@thaw/plan/gpu-batches.ts';
 import { decodeSecondsOf } from '@thaw/plan/gpu-feeding.ts';
 import { gpuScaling } from '@thaw/plan/gpu-scaling.ts';
-import { gpuStepCosts, slowdownsOf } from '@thaw/plan/gpu-step-time.ts';
+import { gpuStepCosts } from '@thaw/plan/gpu-step-time.ts';
 import { measureDecoding } from '@thaw/plan/measure-decoding.ts';
 import type { PlanSummary, StageSummary } from '@thaw/plan/plan-summary.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { relativeSpeedOf } from '@thaw/plan/time-estimates.ts';
 import { unfreezingCost, unfreezingText } from '@thaw/plan/unfreezing-cost.ts';
 import type { MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
 import { defaultTopology } from '@thaw/schedule/step-time.ts';

@@ -5,8 +5,8 @@ import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { maxJobSeconds } from '@thaw/coordinator/core/progress/remaining-time.ts';
 import { isCachedEarlier, prefixComputes, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { hashSplitOf } from '@thaw/job/resolve.ts';
+import { macProfile } from '@thaw/plan/device-profile.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { estimateForwardSeconds } from '@thaw/plan/time-estimates.ts';
 import { cachedSamples, viewsUsed } from '@thaw/plan/trainer-needs.ts';
 import type { StageTimes, TrialTimes } from '@thaw/sweep/sweep-times.ts';
 
@@ -32,7 +32,8 @@ function stageTimes(prepared: PreparedJob): StageTimes[] {
   const featureKey = { modelDigest, data, input: job.model.preprocessing, augment, views };
   const cuts = widestCuts(graph, job.stages);
   const regular = prepared.stages.filter(({ stage }) => !stage.isFallback);
-  return regular.map(({ stage, partition, plan: stagePlan }, index) => {
+  return regular.map((planned, index) => {
+    const { stage, partition, plan: stagePlan } = planned;
     const rows = prefixComputes(partition) ? cachedSamples(prepared, viewsUsed(prepared, stagePlan), stage) : 0;
     // Features after a previously trained layer depend on all earlier stages.
     const isTrained = cuts.slice(0, index).some(({ trained }) => partition.prefix.some((path) => trained.has(path)));
@@ -40,7 +41,7 @@ function stageTimes(prepared: PreparedJob): StageTimes[] {
     return {
       trainSeconds: trainSeconds(prepared, index),
       features: digestOfJson([featureKey, partition.boundary, before]),
-      passSeconds: (rows * estimateForwardSeconds(prepared, partition.prefix)) / plan.replicas,
+      passSeconds: (rows * macProfile(prepared)(planned).frozenSeconds) / plan.replicas,
       isStoredBefore: isCachedEarlier(cuts, index),
     };
   });

@@ -4,8 +4,8 @@ import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { forwardMacs } from '@thaw/models/mac-count.ts';
 import { totalFrames } from '@thaw/tasks/modalities/clips/sampling.ts';
 import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
+import { hasTypicalSpeed, typicalMacsPerSecond } from './device-profile.ts';
 import type { PreparedJob } from './prepared-job.ts';
-import { hasTypicalSpeed, typicalMacsPerSecond } from './time-estimates.ts';
 
 export interface ClipCost extends Pick<ClipSettings, 'height' | 'width'> {
   /** The frames of all segments. */

@@ -14,7 +14,8 @@ import {
 } from '@thaw/tasks/modalities/loader-layout.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { jobCopyFormat } from './copy-stages.ts';
-import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost, inputValues, readsFeatures } from './gpu-times.ts';
+import { gpuProfile } from './device-profile.ts';
+import { gpuStepCost, inputValues, readsFeatures } from './gpu-times.ts';
 import type { CopySeconds, PreparedJob, PreparedStage } from './prepared-job.ts';
 
 /**
@@ -139,7 +140,7 @@ function clipDecodeSeconds(clip: ClipSampling): number {
 /** Decoding overlaps with the frozen prefix or, if its features are not cached, with the training step. */
 function gpuSecondsOf(prepared: PreparedJob): number {
   const first = prepared.stages[0] as PreparedStage;
-  if (readsFeatures(prepared, first)) return gpuInferenceSeconds(prepared, first.partition.prefix);
-  const backwardSeconds = gpuBackwardSeconds(prepared, first);
+  const { frozenSeconds, shardSeconds: backwardSeconds } = gpuProfile(prepared)(first);
+  if (readsFeatures(prepared, first)) return frozenSeconds;
   return gpuStepCost(prepared, first, { backwardSeconds, residentShare: 0 }).shardSeconds / first.stage.microBatch;
 }

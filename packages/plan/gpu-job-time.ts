@@ -1,17 +1,15 @@
-// Estimates a GPU job from the command to the exported model: startup, preprocessing, the extraction pass on all trainers, each stage on
-// its fastest number of them, and the export. Pure.
+// Distributes a job's work over a group of GPUs, from the command to the exported model: startup, preprocessing, the
+// extraction pass on all trainers, each stage on its fastest number of them, and the export. Pure.
 
-import { deviceBatchSize, evaluationPartCount, joinsBlocks } from '@thaw/common/data/evaluation-parts.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
-import { blockSizeOf } from '@thaw/graph/block-size.ts';
-import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import { compiledCosts, jobCosts } from '@thaw/schedule/cost-constants.ts';
-import { regularStages, stageSamples, stageShards } from '@thaw/schedule/resolved-stage.ts';
+import { regularStages, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import { trainersToCompare } from '@thaw/schedule/scale-estimate.ts';
 import type { StepTime } from '@thaw/schedule/step-time.ts';
 import { expectedSteps } from '@thaw/schedule/steps.ts';
+import { gpuProfile } from './device-profile.ts';
 import { type EpochInput, epochInput } from './gpu-epoch-input.ts';
 import { stateVectors } from './gpu-memory.ts';
 import {
@@ -26,9 +24,8 @@ import {
   transferSeconds,
 } from './gpu-pass-time.ts';
 import { type GpuLayout, gpuStepTimes, type Hardware, largestShare } from './gpu-step-time.ts';
-import { gpuInferenceSeconds } from './gpu-times.ts';
+import { jobTimes, type StageWork } from './job-work.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { probedBlocks } from './time-estimates.ts';
 
 export interface GpuGroup extends Hardware, GpuLayout {
   readonly work: SampleWork;
@@ -83,21 +80,19 @@ export interface GpuStageTime extends StepTime {
 
 /** Trainers that would get the model too late to save any time are left out. */
 export function gpuJobTime(prepared: PreparedJob, group: GpuGroup): GpuJobTime {
-  const { job, graph, plan } = prepared;
+  const { job, plan } = prepared;
+  const times = jobTimes(prepared, gpuProfile(prepared, group.slowdowns), group.work.counts);
   const stageModels = regularStages(job.stages).map((_, index) => stageTimes(prepared, index, group));
-  const weightBytes = 4 * parametersOf(graph.layers);
+  const { weightBytes } = group.work.counts;
   const listSeconds =
     sumOf(Object.values(plan.samples)) * jobCosts.listSecondsPerSample[prepared.remote ? 'remote' : 'local'];
-  const [fixedSeconds, preprocessing] = [
-    listSeconds + fixedStartSeconds(prepared, group),
-    preprocessingTime(prepared, group.work, group),
-  ];
+  const compileSeconds = job.trainers.compile ? compiledCosts.startSeconds : 0;
+  const fixedSeconds = listSeconds + jobCosts.startSeconds + compileSeconds + times.probeSeconds;
+  const preprocessing = preprocessingTime(prepared, group.work, group);
   const sendSeconds = Math.max(
     weightBytes * jobCosts.startSecondsPerWeightByte,
     transferSeconds(weightBytes, 'coordinator', group),
   );
-  const samples = plan.samples.test + (plan.calibrate ? plan.samples.validation : 0);
-  const testSeconds = evaluationSeconds(prepared, stageModels.length - 1, { ...group, samples });
   const timeOn = (gpus: number): GpuJobTime => {
     // The trainers get the weights one after another, and each starts to extract features when it has them.
     const weightsSeconds = ((gpus + 1) / 2) * (jobCosts.startSecondsPerTrainer + sendSeconds);
@@ -109,8 +104,7 @@ export function gpuJobTime(prepared: PreparedJob, group: GpuGroup): GpuJobTime {
     const fetchSeconds = (streaming?.copyFetchSeconds ?? 1) + (preprocessing ? weightsSeconds : 0);
     const decodingSeconds = group.work.testDecodeSeconds / decodingCores({ ...group, gpus });
     const endSeconds =
-      Math.max(testSeconds, decodingSeconds) / (stages.at(-1)?.fastest.trainers ?? 1) +
-      weightBytes * jobCosts.exportSecondsPerWeightByte;
+      Math.max(times.cachedTestSeconds, decodingSeconds) / (stages.at(-1)?.fastest.trainers ?? 1) + times.exportSeconds;
     const seconds = startSeconds + sumOf(stages.map((stage) => stage.seconds)) + endSeconds;
     return {
       shards: job.data.shards,
@@ -142,11 +136,11 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
   const stepOnAll = stepOn(group);
   const steps = Math.round(expectedSteps(plan, index === 0));
   const epochs = Math.ceil(steps / plan.stepsPerEpoch);
-  const secondsFor = (samples = 0): number => evaluationSeconds(prepared, index, { ...group, samples });
-  const validationSeconds = secondsFor(stageSamples(prepared.plan.samples, stage).validation);
-  const subsets = plan.subset ? Math.floor(steps / plan.subset.everySteps) : 0;
-  const otherValidationSeconds =
-    (plan.validatesStart ? validationSeconds : 0) + subsets * secondsFor(plan.subset?.samples);
+  const { evaluationSeconds } = gpuProfile(prepared, group.slowdowns)(planned);
+  const validationSeconds = evaluationSeconds((group.work.counts.stages[index] as StageWork).validationSamples);
+  const { subset } = plan;
+  const subsetSeconds = subset ? Math.floor(steps / subset.everySteps) * evaluationSeconds(subset.samples) : 0;
+  const otherValidationSeconds = (plan.validatesStart ? validationSeconds : 0) + subsetSeconds;
   // Copies are fetched while the stage before trains, and the rest during the first epoch.
   const before = plan.streamsCopies && index > 0 ? stageTimes(prepared, index - 1, group)(group.gpus) : null;
   const timeOn = (trainers: number): GpuStageTime => {
@@ -194,8 +188,8 @@ export function stageTimes(prepared: PreparedJob, index: number, group: GpuGroup
   return (gpus) => {
     const best = fastest(choices.slice(0, gpus));
     if (index > 0) return best;
-    const times = passTimes(prepared, group.work, { ...group, gpus }, podsOf(prepared, group));
-    const pass = Math.max(...Object.values(times)) + searchSeconds(prepared, gpus);
+    const parts = passTimes(prepared, group.work, { ...group, gpus }, podsOf(prepared, group));
+    const pass = Math.max(...Object.values(parts)) + searchSeconds(prepared, gpus);
     return { ...best, featureSeconds: pass + best.featureSeconds, seconds: pass + best.seconds };
   };
 }
@@ -213,31 +207,6 @@ function bottleneckOf({ seconds }: EpochInput, trainingSeconds: number): GpuStag
     return recomputation > trainingSeconds ? 'recomputation' : 'training';
   if (decoding >= download + cache) return 'decoding';
   return download > cache ? 'download' : 'cache';
-}
-
-/** The part of a trainer's startup that does not depend on their number. */
-function fixedStartSeconds(prepared: PreparedJob, { slowdowns }: Hardware): number {
-  const { graph, stages } = prepared;
-  const frozenSeconds = stages.map(
-    ({ partition }, index) => gpuInferenceSeconds(prepared, partition.prefix) * (slowdowns?.[index]?.frozen ?? 1),
-  );
-  const compileSeconds = prepared.job.trainers.compile ? compiledCosts.startSeconds : 0;
-  return jobCosts.startSeconds + compileSeconds + probedBlocks * blockSizeOf(graph) * Math.max(...frozenSeconds);
-}
-
-/** Seconds to evaluate a split from its cached features, in the batches that a trainer uses. */
-function evaluationSeconds(
-  prepared: PreparedJob,
-  index: number,
-  { slowdowns, samples }: Hardware & { samples: number },
-): number {
-  const { job, graph, plan } = prepared;
-  const { stage, partition } = prepared.stages[index] as PreparedStage;
-  const blockSize = blockSizeOf(graph);
-  const partSamples = samples / Math.max(1, evaluationPartCount(samples, blockSize, job));
-  const isJoined = joinsBlocks(partition.suffix, job.trainers.compile === true) && !plan.windows;
-  const batchSize = isJoined ? deviceBatchSize(partSamples, blockSize, stage.microBatch) : blockSize;
-  return samples * gpuInferenceSeconds(prepared, partition.suffix, slowdowns?.[index]?.backward, batchSize);
 }
 
 /** The job waits for a stage's last state to be stored. */

@@ -3,22 +3,21 @@
 
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { sumOf } from '@thaw/common/data/sum.ts';
-import { isCachedEarlier, widestCuts } from '@thaw/graph/stages/feature-levels.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
 import { checkedTestStride, readsRecordingParts } from '@thaw/job/remote-data.ts';
-import { totalTestViews } from '@thaw/job/total-test-views.ts';
 import { jobCosts } from '@thaw/schedule/cost-constants.ts';
-import { regularStages, stageSamples } from '@thaw/schedule/resolved-stage.ts';
+import { regularStages } from '@thaw/schedule/resolved-stage.ts';
 import { linkSeconds, nodesFor } from '@thaw/schedule/step-time.ts';
 import { loaderCoresMax } from '@thaw/tasks/modalities/loader-layout.ts';
 import { copySizes } from './copy-stages.ts';
+import { gpuProfile } from './device-profile.ts';
 import { workspaceStoreBytes } from './feature-space.ts';
 import { copySecondsOf, decodeSecondsOf } from './gpu-feeding.ts';
 import { type GpuLayout, type Hardware, topologyOf } from './gpu-step-time.ts';
-import { gpuInferenceSeconds, inputValues, readsFeatures } from './gpu-times.ts';
+import { inputValues, readsFeatures } from './gpu-times.ts';
+import { type JobWork, jobWork, type StageWork } from './job-work.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { podCoresOf, preprocessingPods } from './preprocessing-pods.ts';
-import { viewsUsed } from './trainer-needs.ts';
 
 /** The seconds that each part of the pass would take alone. */
 export type PassTimes = Readonly<Record<'download' | 'decoding' | 'frozenLayers' | 'storing', number>>;
@@ -33,6 +32,7 @@ interface PassWork {
 
 /** The work on a job's samples, which does not depend on its batches or trainers. */
 export interface SampleWork extends PassWork {
+  readonly counts: JobWork;
   /** The part of that work that makes the compact copies, which preprocessing pods can take over. */
   readonly copying: PassWork;
   /** The CPU time to decode the test set at the end, unless the pass has cached it for the last stage. */
@@ -59,17 +59,18 @@ export interface StageFeatures {
 export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): SampleWork {
   const { job, graph, plan } = prepared;
   const { train, validation, test } = plan.windows ?? plan.samples;
-  const tested = totalTestViews(job, plan.samples) || test;
+  const [work, profile] = [jobWork(prepared), gpuProfile(prepared, slowdowns)];
+  const tested = work.testRows;
   const passTested = Math.ceil(tested / checkedTestStride(job, plan.samples.test));
-  const rowsOf = (planned: PreparedStage): number => {
-    const own = stageSamples({ train, validation }, planned.stage);
-    if (planned.stage.readsCopies && !readsFeatures(prepared, planned)) return own.train + own.validation;
+  const rowsOf = (index: number): number => {
+    const planned = prepared.stages[index] as PreparedStage;
+    const { trainRows, validationRows, views } = work.stages[index] as StageWork;
+    if (planned.stage.readsCopies && !readsFeatures(prepared, planned)) return trainRows + validationRows;
     // The head search has its own samples, few of which are in a part of the data.
     const searched = planned.stage.sampleLimit ? (plan.headSearch?.samples ?? 0) : 0;
-    return own.train * viewsUsed(prepared, planned.plan) + own.validation + searched + passTested;
+    return trainRows * views + validationRows + searched + passTested;
   };
   const [decodeSeconds, copySeconds] = [decodeSecondsOf(prepared) ?? 0, copySecondsOf(prepared)];
-  const cuts = widestCuts(graph, job.stages);
   const epochRows = train + validation;
   const epochShare = epochRows / (epochRows + test);
   const { fileBytes, shuffledBytes } = downloadsOf(prepared);
@@ -77,29 +78,28 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
   const storedBytes = (): number => sumOf([...stored.values()].map(({ bytes }) => bytes));
   const stages = prepared.stages.map((stage, index) => {
     const { partition } = stage;
-    const [hasFeatures, isCached] = [readsFeatures(prepared, stage), isCachedEarlier(cuts, index)];
+    const { trainRows, validationRows, isCachedEarlier: isCached } = work.stages[index] as StageWork;
+    const [hasFeatures, ownRows] = [readsFeatures(prepared, stage), trainRows + validationRows];
     const copying = stage.stage.readsCopies && copySeconds;
     const inputBytes = copying ? copySizes(prepared).bytesPerSample : inputValues(prepared);
     const rowBytes = hasFeatures ? sampleBytesAt(graph, partition) / (plan.windows?.ofSample ?? 1) : inputBytes;
-    const prefixSeconds = hasFeatures ? gpuInferenceSeconds(prepared, partition.prefix) : 0;
-    const rowSeconds = (prefixSeconds * (slowdowns?.[index]?.frozen ?? 1)) / jobCosts.blockFill;
+    const rowSeconds = hasFeatures ? profile(stage).frozenSeconds / jobCosts.blockFill : 0;
     const isFresh = stage.stage.views === 'fresh';
-    const bytes = isFresh && !copying ? 0 : rowsOf(stage) * rowBytes;
-    const own = stageSamples({ train, validation }, stage.stage);
+    const bytes = isFresh && !copying ? 0 : rowsOf(index) * rowBytes;
     const key = partition.boundary.join();
     const isReused = stored.has(key);
     const precedingBytes = stored.get(key)?.precedingBytes ?? storedBytes();
     if (index === 0 || isCached || !hasFeatures) stored.set(key, { bytes, precedingBytes });
     return {
-      frozenSeconds: isCached || isFresh ? 0 : rowsOf(stage) * rowSeconds,
+      frozenSeconds: isCached || isFresh ? 0 : rowsOf(index) * rowSeconds,
       bytes,
-      epochBytes: (own.train + own.validation) * rowBytes,
+      epochBytes: ownRows * rowBytes,
       precedingBytes,
       isReused,
       viewSeconds: copying && !hasFeatures ? epochRows * copying.reading : 0,
       uncached: {
-        frozenSeconds: (own.train + own.validation) * rowSeconds,
-        decodeSeconds: (own.train + own.validation) * (copying ? copying.making : decodeSeconds),
+        frozenSeconds: ownRows * rowSeconds,
+        decodeSeconds: ownRows * (copying ? copying.making : decodeSeconds),
         fileBytes: shuffledBytes * epochShare,
       },
     };
@@ -110,13 +110,14 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
     storedBytes: epochRows * copySizes(prepared).bytesPerSample,
   };
   const first = prepared.stages[0] as PreparedStage;
-  const rows = first.stage.readsCopies && !readsFeatures(prepared, first) ? 0 : rowsOf(first);
+  const rows = first.stage.readsCopies && !readsFeatures(prepared, first) ? 0 : rowsOf(0);
   const copiedRows = first.stage.readsCopies ? Math.max(0, rows - passTested) : 0;
   const testedShare = rows > 0 && tested > 0 ? passTested / tested : 0;
   /** The share of the files that the pass downloads for features, besides those for copies. */
   const originalShare = (first.stage.readsCopies ? 0 : epochShare) + testedShare * (1 - epochShare);
   const last = regularStages(job.stages).at(-1);
   return {
+    counts: work,
     fileBytes: copying.fileBytes + fileBytes * originalShare,
     decodeSeconds:
       copying.decodeSeconds + copiedRows * (copySeconds?.reading ?? 0) + (rows - copiedRows) * decodeSeconds,

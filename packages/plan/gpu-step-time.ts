@@ -3,7 +3,6 @@
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
 import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import { type ResolvedStage, stageShards } from '@thaw/schedule/resolved-stage.ts';
-import type { MeasuredStage } from '@thaw/schedule/scale-estimate.ts';
 import {
   defaultTopology,
   fastTopology,
@@ -14,8 +13,9 @@ import {
   type Topology,
 } from '@thaw/schedule/step-time.ts';
 import { expectedSteps } from '@thaw/schedule/steps.ts';
+import { gpuProfile, type Slowdown } from './device-profile.ts';
 import type { TargetGpu } from './gpu-batches.ts';
-import { gpuBackwardSeconds, gpuInferenceSeconds, gpuStepCost } from './gpu-times.ts';
+import { gpuStepCost } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { exchangeSize } from './stage-exchange.ts';
 import { cachedSamples, viewsUsed } from './trainer-needs.ts';
@@ -36,11 +36,6 @@ export interface Hardware {
   readonly gpu?: TargetGpu | undefined;
   /** For each stage, the measured times as multiples of the estimated ones. Default: 1. */
   readonly slowdowns?: readonly Slowdown[] | undefined;
-}
-
-export interface Slowdown {
-  readonly frozen: number;
-  readonly backward: number;
 }
 
 export const defaultHardware: Hardware = {
@@ -71,7 +66,7 @@ export function gpuStepCosts(
   const planned = prepared.stages[index] as PreparedStage;
   const samples = cachedSamples(prepared, viewsUsed(prepared, planned.plan), planned.stage);
   const featureBytes = samples * sampleBytesAt(prepared.graph, planned.partition);
-  const backwardSeconds = gpuBackwardSeconds(prepared, planned) * (slowdowns?.[index]?.backward ?? 1);
+  const backwardSeconds = gpuProfile(prepared, slowdowns)(planned).shardSeconds;
   return (gpus) => {
     const residentShare =
       (residentMemoryShare * gpu.memoryBytes) / (largestShare(prepared, gpus, planned.stage) * featureBytes);
@@ -83,17 +78,6 @@ export function topologyOf({ topology, machine }: Hardware, { gpus, placement }:
   if (placement === 'nodes') return topology;
   const coresPerTrainer = machine.cores / Math.min(gpus, machine.gpus);
   return { ...topology, trainersPerNode: gpus, coresPerTrainer, sharesMemory: true };
-}
-
-/** Compares the times of `thaw plan --measure` with the estimates, so that they also apply to other micro-batch sizes. */
-export function slowdownsOf(prepared: PreparedJob, measured: readonly MeasuredStage[]): Slowdown[] {
-  return measured.map(({ frozenSeconds, shardSeconds }, index) => {
-    const planned = prepared.stages[index] as PreparedStage;
-    return {
-      frozen: frozenSeconds / gpuInferenceSeconds(prepared, planned.partition.prefix),
-      backward: shardSeconds / gpuBackwardSeconds(prepared, planned),
-    };
-  });
 }
 
 /** The share of the samples that belongs to the trainer with the most shards. */

@@ -22,10 +22,11 @@ import { jobSettingsDigest } from '@thaw/job/settings-digests.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { tunesThresholds } from '@thaw/tasks/tunes-thresholds.ts';
 import type { TrainableModel } from './build-model.ts';
+import { hasTypicalSpeed, macProfile } from './device-profile.ts';
+import { jobTimes } from './job-work.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import type { PreviousClassifier } from './previous-task.ts';
 import type { DatasetFacts } from './stored-dataset.ts';
-import { estimateTimes } from './time-estimates.ts';
 
 export interface RunParts
   extends Pick<ChunkedData, 'data'>,
@@ -72,7 +73,9 @@ export function planJob(parts: RunParts, warnings: readonly string[]): PreparedJ
     ...headSearchPlan(parts),
     stages: stages.map(({ plan }) => plan),
     ...counts,
-    ...estimateTimes({ job, graph, weights: source.weights, stages, ...counts }),
+    ...(hasTypicalSpeed(job) && {
+      usualTimes: jobTimes({ job, graph, stages, plan: counts }, macProfile({ job, graph, weights: source.weights })),
+    }),
     ...(manifest.classes.length > 0 && { classSizes: classSizes(classCounts(manifest)) }),
     parts: partCounts(samples, blockSizeOf(graph), job),
     ...(previousTask && { retention: previousTask.plan }),

@@ -6,8 +6,8 @@ import { writeVideo } from '../../test/support/fixtures/small-video.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../../test/support/fixtures/tiny-model.ts';
+import { macProfile } from './device-profile.ts';
 import { prepareJob } from './prepare-job.ts';
-import { estimateForwardSeconds } from './time-estimates.ts';
 
 const folder = await temporaryFolder({ after });
 before(async () => {
@@ -41,13 +41,10 @@ test('an action detection plan estimates one backbone forward pass per time wind
   // Parts that are learned from overlap by half.
   assert.deepEqual(plan.samples, { train: 3, validation: 1, test: 2 });
   assert.deepEqual(plan.windows, { train: 4, validation: 2, test: 3, ofSample: 2, seconds: 2 });
-  const ofWindow = estimateForwardSeconds(prepared, stages[0]?.partition.prefix ?? []);
-  const ofAll = estimateForwardSeconds(
-    prepared,
-    graph.layers.map((layer) => layer.path),
-  );
+  const { frozenSeconds: ofWindow, evaluationSeconds } = macProfile(prepared)(stages[0] ?? assert.fail());
   assert.equal(plan.usualTimes?.stages[0]?.passSeconds, (4 + 2) * ofWindow);
-  assert.equal(plan.usualTimes?.testSeconds, 2 * ofAll + ofWindow);
+  // The confidence threshold is chosen on the validation sample.
+  assert.equal(plan.usualTimes?.testSeconds, 3 * ofWindow + evaluationSeconds(2 + 1));
 });
 
 test('an action detection job that trains the backbone is rejected', async () => {

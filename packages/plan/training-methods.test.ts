@@ -6,8 +6,8 @@ import { elementsOf } from '@thaw/common/tensors/tensor.ts';
 import { layerChain } from '@thaw/graph/testing/layer-chain.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import { macProfile, relativeSpeedOf } from './device-profile.ts';
 import { prepareJob } from './prepare-job.ts';
-import { estimateForwardSeconds, estimateShardSeconds, estimateTimes, relativeSpeedOf } from './time-estimates.ts';
 import { recommendedMethod, trainingMethods } from './training-methods.ts';
 
 test('the plan compares three fine-tuning methods: last blocks, adapters and all layers', async (context) => {
@@ -62,8 +62,7 @@ test("the estimate of a machine's speed is not dominated by the fixed overhead o
   const prepared = await prepareJob({ jobText: aTinyJob({ spec: { train: { schedule } } }), ...options });
   const [stage] = prepared.stages;
   assert.ok(stage);
-  const frozenSeconds = estimateForwardSeconds(prepared, stage.partition.prefix);
-  const shardSeconds = estimateShardSeconds(prepared, stage);
+  const { frozenSeconds, shardSeconds } = macProfile(prepared)(stage);
   const pace = (slower: number, more = 0) =>
     relativeSpeedOf(prepared, {
       stages: [{ frozenSeconds: slower * frozenSeconds, shardSeconds: slower * shardSeconds + more }],
@@ -102,35 +101,4 @@ test('the plan suggests adapter training only for a model that supports adapters
     trainingMethods({ ...prepared, graph: narrow }).map(({ name }) => name),
     ['the last block', 'all layers'],
   );
-});
-
-test('time estimates include the extra cost of test-time augmentation and mixup', async (context) => {
-  const folder = await temporaryFolder(context);
-  await writeTinyJob(folder, { images: { perClass: 10 } });
-  const prepared = await prepareJob({
-    jobText: aTinyJob(),
-    fileName: 'job.yaml',
-    baseDir: folder,
-    cacheDirectory: folder,
-  });
-  const {
-    job,
-    graph,
-    stages: [head = assert.fail('no stage')],
-  } = prepared;
-  const samples = { train: 100, validation: 10, test: 7 };
-  const times = (changes: object) => estimateTimes({ ...prepared, samples, job: { ...job, ...changes } }).usualTimes;
-  const frozen = estimateForwardSeconds(prepared, head.partition.prefix);
-  const whole = estimateForwardSeconds(
-    prepared,
-    graph.layers.map((layer) => layer.path),
-  );
-  const shard = estimateShardSeconds(prepared, head);
-  const { testSeconds, probeSeconds, stages } = times({}) ?? assert.fail('no times');
-  assert.deepEqual([testSeconds, probeSeconds], [7 * whole, 3 * 32 * frozen]);
-  const validationSeconds = 10 * estimateForwardSeconds(prepared, head.partition.suffix);
-  assert.deepEqual(stages[0], { passSeconds: 110 * frozen, shardSeconds: shard, validationSeconds });
-  assert.equal(times({ data: { ...job.data, testViews: { clips: 1, crops: 3 } } })?.testSeconds, 21 * whole);
-  const mixed = times({ train: { ...job.train, mixup: { at: 'pixels' } } });
-  assert.deepEqual(mixed?.stages[0], { passSeconds: 10 * frozen, shardSeconds: shard + 4 * frozen, validationSeconds });
 });

@@ -13,9 +13,9 @@ import { epochsOf } from '@thaw/job/job-plan.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { estimateStage } from '@thaw/schedule/scale-estimate.ts';
 import { defaultTopology, type Topology } from '@thaw/schedule/step-time.ts';
+import { hasTypicalSpeed, macProfile, typicalMacsPerSecond } from './device-profile.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { exchangeSize, networkBytesPerStep } from './stage-exchange.ts';
-import { estimateForwardSeconds, estimateShardSeconds, hasTypicalSpeed } from './time-estimates.ts';
 import { cachedSamples, stageBytes, viewsUsed } from './trainer-needs.ts';
 
 export interface TrainingMethod {
@@ -101,10 +101,9 @@ function estimateMethod(
   const size = exchangeSize(job, { ...planned, trainable: tensors });
   const epochSecondsAt = (speed: number): number => {
     const { plan } = planned;
-    const shardSeconds = estimateShardSeconds(prepared, { stage, partition, trainable: tensors }) / speed;
-    const frozenSeconds = estimateForwardSeconds(prepared, partition.prefix) / speed;
+    const profile = macProfile(prepared, speed * typicalMacsPerSecond(job));
     const passes = cachedSamples(prepared, viewsUsed(prepared, plan));
-    const times = { readSeconds: 0, computingShare: 1, stage: { shardSeconds, frozenSeconds } };
+    const times = { readSeconds: 0, computingShare: 1, stage: profile({ stage, partition, trainable: tensors }) };
     const estimate = estimateStage({ ...size, passes }, times, job.trainers.replicas, topology);
     return estimate.epochSeconds + estimate.firstPassSeconds / epochsOf(plan);
   };

@@ -5,10 +5,11 @@ import { plural, roughTimeText } from '@thaw/common/text/number-text.ts';
 import { epochsOf } from '@thaw/job/job-plan.ts';
 import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import { computeSeconds } from '@thaw/schedule/step-time.ts';
-import { engineTimes } from './engine-times.ts';
+import { macProfile } from './device-profile.ts';
 import { stageTimes } from './gpu-job-time.ts';
 import { sampleWork } from './gpu-pass-time.ts';
 import { defaultHardware, type Hardware } from './gpu-step-time.ts';
+import { jobTimes } from './job-work.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
 export interface UnfreezingCost {
@@ -32,7 +33,7 @@ export function unfreezingCost(prepared: PreparedJob, hardware: Hardware = defau
     device,
   });
   if (job.trainers.gpus === 0) {
-    const { shardSeconds = 0, validationSeconds = 0 } = engineTimes(prepared).stages[1] ?? {};
+    const { shardSeconds = 0, validationSeconds = 0 } = jobTimes(prepared, macProfile(prepared)).stages[1] ?? {};
     return cost(
       'typical CPU trainer',
       computeSeconds({ shardSeconds }, plan.shards, trainers),
