@@ -10,7 +10,7 @@ test("the estimated forward pass time is the multiply-accumulate count divided b
   // At most 24 x 24 positions, 3 x 3 x 16 inputs and 16 filters.
   const layer = graph.layers.find(({ path: name }) => name.endsWith('block3_conv'));
   const [height = 0, width = 0] = layer?.outputShape ?? [];
-  const partition = { ...partitionFor(graph, []), prefix: [layer?.path ?? ''] };
+  const partition = { ...partitionFor(graph, [layer?.weights[0]?.name ?? '']), prefix: [layer?.path ?? ''] };
   const profile = macProfile({ job, graph, weights: tinyWeights(graph) });
   const seconds = profile({ stage: { microBatch: 1 } as never, partition, trainable: [] }).frozenSeconds;
   assert.ok(Math.abs(seconds * typicalMacsPerSecond(job) - height * width * 9 * 16 * 16) < 1e-3);
