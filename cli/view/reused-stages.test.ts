@@ -5,7 +5,7 @@ import { it } from 'node:test';
 import { jobProgress, jobStatus } from '@thaw/coordinator/core/progress/status.ts';
 import { eventLine } from '@thaw/coordinator/core/state/event-log.ts';
 import { aPlan, aStage, JobDriver } from '@thaw/coordinator/testing/builders.ts';
-import { epochInStage } from '@thaw/results/observed-run.ts';
+import { epochInStage } from '@thaw/results/epoch-numbers.ts';
 import { paint } from '@thaw/terminal/styled-line.ts';
 import { foldUpdate } from './fold-update.ts';
 import { historyLines } from './history.ts';
@@ -44,7 +44,7 @@ it("epochs of a stage loaded from the cache do not count toward the next stage's
     ],
   );
   assert.equal(epochInStage(state, 3), 2);
-  assert.match(text, /test of epoch 2: /);
+  assert.match(text, /test of epoch 2 of stage "block": /);
 });
 
 it('the progress panel shows how many trainers are ready while the run waits for the rest to join', () => {

@@ -9,10 +9,10 @@ import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { figuresPage } from '@thaw/pages/report/page/figures-page.ts';
-import { loggedEpochs, runHistory } from '@thaw/pages/run-history.ts';
+import { runHistory } from '@thaw/pages/run-history.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { resultFiles } from '@thaw/results/result-files.ts';
-import { readOptional, readReport } from '@thaw/results/run-files.ts';
+import { readOptional, readReport, readRunSummary } from '@thaw/results/run-files.ts';
 import { jobParameters, withoutCredentials } from './job-parameters.ts';
 import { mlflowFolder } from './mlflow/mlflow-folder.ts';
 import { mlflowServer } from './mlflow/mlflow-server.ts';
@@ -104,16 +104,15 @@ function userName(): string {
 }
 
 /**
- * The files that a tracker gets from a finished run. Others can read a tracker, so they have no samples or file names.
- * Returns the model card and the report's figures; nothing if the run has exported no model.
+ * Returns the model card and the report's charts, or nothing if the run has exported no model. Others can read a
+ * tracker, so these files have no samples or file names.
  */
 async function runArtifacts(out: string): Promise<Artifact[]> {
   const files = resultFiles(out);
   const card = await readOptional(files.card, 'reading the model card');
   if (card === null) return [];
   const report = await readReport(out);
-  const log = await readOptional(files.events, 'reading the event log');
-  const history = runHistory(report.stages, loggedEpochs(log ?? ''));
+  const history = runHistory(report.stages, await readRunSummary(files.events));
   return [
     { name: 'model-card.md', text: card },
     { name: 'figures.html', text: figuresPage({ report, history }) },
