@@ -15,8 +15,13 @@ const generator = JSON.stringify(path.join(repositoryRoot, 'scripts', 'generate.
 
 const checks = {
   // Each additional thread's checker would resolve the shared types again.
-  types: () => [path.join(modules, 'typescript', 'bin', 'tsc'), '--noEmit', '--singleThreaded', '-p', repositoryRoot],
-  'the sources pass the lint and format checks': () => [
+  'the sources pass the type check': () => [
+    path.join(modules, 'typescript', 'bin', 'tsc'),
+    '--singleThreaded',
+    '-p',
+    'tsconfig.source.json',
+  ],
+  'all files pass the lint and format checks': () => [
     path.join(modules, '@biomejs', 'biome', 'bin', 'biome'),
     'check',
     '--error-on-warnings',
