@@ -44,8 +44,9 @@ async function sizesIn(split: string): Promise<number[]> {
   return Promise.all(files.map(async (file) => (await stat(file)).size));
 }
 
-const searchBytesMin = 100e6;
-const [trainSizes, allSizes] = [await sizesIn('train'), await sizesIn('.')];
+/** The coordinator measures 16 training videos and inspects 8. Its report shows up to 20 suspicious ones and 8 duplicates. */
+const coordinatorVideosMax = 16 + 8 + 20 + 8;
+const trainSizes = await sizesIn('train');
 const samples = trainSizes.length + (await sizesIn('valid')).length;
 
 async function requireLateTrainers(trial: Trial): Promise<void> {
@@ -81,8 +82,8 @@ async function losePod(trial: Trial): Promise<void> {
   const total = times(bucket.downloads);
   say(`${trainSizes.length} training videos were downloaded ${total.toFixed(3)} times on average: ${parts}`);
   assert.ok(pods >= 1 && total - coordinator <= 1.1, parts);
-  // The coordinator inspects a few videos.
-  assert.ok(coordinator <= 0.05 + searchBytesMin / sumOf(allSizes), parts);
+  const largest = trainSizes.toSorted((a, b) => b - a).slice(0, coordinatorVideosMax);
+  assert.ok(coordinator <= sumOf(largest) / sumOf(trainSizes), parts);
   const warnings = await trial.inNamespace(
     'get',
     'events',
