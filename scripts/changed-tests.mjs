@@ -26,7 +26,7 @@ export function changedFiles(since) {
 }
 
 /**
- * Tests that import a changed source. End-to-end tests and the slow ones in test/ are only counted, in
+ * Tests that import a changed source. End-to-end tests and the slow and extended ones in test/ are only counted, in
  * `left`, unless they changed too.
  * @template {{ readonly in: string }} Test
  * @param {ReadonlySet<string>} changed

@@ -1,5 +1,5 @@
 // Thaw's core guarantee: the final weights are bitwise identical for any number of trainers, across every kind of stage
-// transition. determinism.slow.test.ts covers more trainers and more job options.
+// transition. determinism.extended.test.ts covers more trainers and more job options.
 
 import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';

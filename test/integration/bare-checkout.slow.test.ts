@@ -56,8 +56,7 @@ describe('./thaw doctor', () => {
     const { file, env } = await bareCheckout({ node: null });
     const root = path.dirname(file);
     await writeFile(path.join(root, 'package-lock.json'), '{}'); // other packages, and no npm to install them
-    const packages = ['packages/common', 'services/coordinator', 'services/trainer', 'services/operator', 'cli'];
-    for (const name of ['node_modules', 'proto', ...packages]) {
+    for (const name of ['node_modules', 'proto', 'packages/common', 'services', 'cli']) {
       await symlink(path.join(repositoryRoot, name), path.join(root, name));
     }
     assert.match((await runScript(file, env, 'schema')).stderr, /\nthaw set-?up: npm was not found/);

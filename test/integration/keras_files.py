@@ -1,4 +1,4 @@
-# Makes Keras files for keras-files.slow.test.ts with Keras itself: small models with random weights, in every format
+# Makes Keras files for keras-files.extended.test.ts with Keras itself: small models with random weights, in every format
 # that Keras writes, and their outputs on fixed pixels.
 #
 # keras_files.py FOLDER: writes FOLDER/NAME.* and prints JSON: by NAME, the pixels' shape and the outputs; the pixels are in

@@ -1,4 +1,4 @@
-// Records the attention calls that JAX emits, as the reference of attention.slow.test.ts.
+// Records the attention calls that JAX emits, as the reference of attention.extended.test.ts.
 
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';

@@ -1,4 +1,4 @@
-"""Runs the small model of batch-norm.slow.test.ts in Keras: one forward and backward pass per case.
+"""Runs the small model of batch-norm.extended.test.ts in Keras: one forward and backward pass per case.
 
 Usage: batch_norm.py REQUEST.json RESPONSE.json. The request is {weights: {LAYER/WEIGHT: {shape, data}}, pixels
 ([images, 6, 6, 3]), labels, cases: [{name, trainable, training, momentum}]}. `trainable` lists the unfrozen layers,

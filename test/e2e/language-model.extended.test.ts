@@ -1,4 +1,4 @@
-// Language modeling through the CLI, from a folder of texts to generation. texts.slow.test.ts covers the other
+// Language modeling through the CLI, from a folder of texts to generation. texts.extended.test.ts covers the other
 // text tasks.
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,0 @@
-import { testAccumulatedSteps } from './accumulated-steps.ts';
-
-testAccumulatedSteps('device');
