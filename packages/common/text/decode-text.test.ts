@@ -110,3 +110,12 @@ test('a preview accepts invalid bytes and drops a truncated last character', () 
   assert.equal(previewText(bytes('a', [0xe4], 'b', [0xd0])), 'a\uFFFDb');
   assert.equal(previewText(bigEndian('\uFEFFab').subarray(0, 5)), 'a');
 });
+
+test('refuses UTF-8 that is declared as a single-byte code page, unless it has a byte order mark', () => {
+  for (const encoding of ['windows-1252', 'latin1', 'windows-1251', 'iso-8859-2']) {
+    assert.equal(Object(decodeText(Buffer.from('café'), encoding)).isMisencoded, true, encoding);
+    assert.equal(decodeText(Buffer.from('\ufeffcafé'), encoding), 'café');
+    assert.equal(decodeText(Buffer.from('cafe'), encoding), 'cafe');
+  }
+  assert.equal(decodeText(Buffer.from('café', 'latin1'), 'windows-1252'), 'café');
+});

@@ -1,6 +1,7 @@
 // Decodes all text that users supply. A byte order mark decides the encoding; without one, the text is in the declared
 // encoding, or else in UTF-8. Nothing is guessed, and an invalid byte is an error.
 
+import { isAscii, isUtf8 } from 'node:buffer';
 import { getBOMEncoding, normalizeEncoding, TextDecoder } from '@exodus/bytes/encoding.js';
 import type { ErrorCode } from '../errors/catalogue.ts';
 import { ThawError } from '../errors/thaw-error.ts';
@@ -78,6 +79,9 @@ function otherFile(start: Uint8Array): DecodeFailure | null {
 }
 
 function decodePiece(decoder: Decoder, bytes: Uint8Array, isLast: boolean): string | DecodeFailure {
+  // A single-byte code page accepts any bytes, and would silently garble UTF-8.
+  if (/^(windows-125|iso-8859)/.test(decoder.encoding) && !isAscii(bytes) && isUtf8(bytes))
+    return { found: `UTF-8 text, although ${decoder.encoding} is declared`, isMisencoded: true };
   let text: string;
   try {
     text = decoder.decode(bytes, { stream: !isLast });

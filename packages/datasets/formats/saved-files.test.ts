@@ -22,7 +22,7 @@ const coco = JSON.stringify({
 });
 const labelme = '{"shapes": [{"label": "Käfer", "shape_type": "rectangle", "points": [[3, 2], [7, 6]]}]}';
 const boxTable = 'Boxes,,,,,\nfilename,class,xmin,ymin,xmax,ymax\nä.jpg,Käfer,3,2,7,6\n';
-const splitLists = { 'b.jpg': image, 'b.xml': voc, 'ä.xml': voc, 'train.txt': 'b' };
+const splitLists = { 'b.jpg': image, 'b.xml': `\uFEFF${voc}`, 'ä.xml': voc, 'train.txt': 'b' };
 
 /** The file under test, its content, the other files, and the split of the image ä.jpg. */
 const datasets: readonly (readonly [name: string, text: string, others?: Files, set?: string])[] = [
@@ -61,6 +61,12 @@ for (const [name, text, others, set] of datasets) {
     await assert.rejects(read(context, files), refusal);
     if (name === 'data.yaml') await assert.rejects(read(context, files, 'windows-1252'), refusal);
     else assert.deepEqual(await read(context, files, 'windows-1252'), [true, set, 'Käfer']);
+  });
+
+  if (name === 'data.yaml') continue;
+  test(`${name} in UTF-8 is refused if the job declares a code page`, async (context) => {
+    const refusal = { code: 'DataInvalid', message: new RegExp(`/${name}: .*UTF-8.*windows-1252`) };
+    await assert.rejects(read(context, { ...others, [name]: text }, 'windows-1252'), refusal);
   });
 }
 
