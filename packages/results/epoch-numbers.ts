@@ -1,4 +1,5 @@
-// Events and report.json count epochs from 0 over the whole job. People read them from 1 within their stage.
+// Events and report.json count epochs from 0 over the whole job. The terminal and the pages count them from 1
+// within their stage.
 
 import type { Report, StageReport } from './report.ts';
 
