@@ -8,7 +8,7 @@ export interface Release {
 }
 
 /** Edit this only when you make a release. */
-export const lastRelease: Release = { version: '0.7.0', protocolVersion: 26, numericsVersion: 2 };
+export const lastRelease: Release = { version: '0.8.0', protocolVersion: 27, numericsVersion: 2 };
 
 /** Compares the checkout with the last release. Only a later `-dev` version may differ from it. */
 export function changesSinceRelease(current: Release, released: Release): string[] {
