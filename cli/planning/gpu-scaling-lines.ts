@@ -152,6 +152,8 @@ function rateLines({ advised: { shards, stages } }: GpuEstimate): string[] {
 function noGainReason({ advised: { stages, seconds, passSeconds } }: GpuEstimate): string {
   const total = (of: (stage: AdvisedStageTime) => number): number => stages.reduce((sum, one) => sum + of(one), 0);
   const limits = stages.map(({ limitedBy }) => limitedBy);
+  if (limits.includes('synchronous'))
+    return 'the LoRA stage exchanges its gradient in every step, which outweighs the gain';
   if (limits.includes('epochLength') || limits.includes('stageLength'))
     return 'the dataset is too small for enough local steps between exchanges';
   if (seconds < 2 * gainSecondsMin) return 'the dataset is so small that more GPUs could save only seconds';

@@ -282,6 +282,14 @@ export interface StagePlan {
   readonly isFallback?: true;
 }
 
+/**
+ * Whether Thaw never chooses or advises local steps for the stage (ADR 53). Only the LoRA stage of a video job has a rate
+ * check, because its learning rate is close to the highest stable one.
+ */
+export function prefersSynchronousSteps({ rateCheck }: StagePlan): boolean {
+  return rateCheck !== undefined;
+}
+
 /** Checks of the training loss, all before the end of the stage's first epoch. */
 export interface RateCheckPlan {
   /** The steps that measure the initial loss, and those of each later check. Both are multiples of the local steps. */

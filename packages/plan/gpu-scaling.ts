@@ -1,6 +1,7 @@
 // Estimates a GPU job's time by number of GPUs, in one machine and across nodes: as configured, and with the shards,
 // micro-batch size and local steps that suit each number. Pure.
 
+import { prefersSynchronousSteps } from '@thaw/job/job-plan.ts';
 import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import {
   adviseLocalSteps,
@@ -37,7 +38,7 @@ export interface GpuEstimate extends GpuLayout {
 
 export interface AdvisedStageTime extends GpuStageTime {
   /** Why the stage gets no more local steps; null if its exchange does not call for more. */
-  readonly limitedBy: LocalStepsLimit | 'memory' | null;
+  readonly limitedBy: LocalStepsLimit | 'memory' | 'synchronous' | null;
 }
 
 const gpusMax: Readonly<Record<Placement, number>> = { machine: 8, nodes: 64 };
@@ -106,6 +107,7 @@ function withLimits(time: GpuJobTime, advice: readonly StageAdvice[]): GpuJobTim
 }
 
 function withCommonLocalSteps(prepared: PreparedJob, advised: readonly GpuStageTime[], { gpu }: GpuGroup): PreparedJob {
+  if (prepared.stages.some(({ plan }) => prefersSynchronousSteps(plan))) return prepared;
   const withAll = (localSteps: number) =>
     withLocalSteps(
       prepared,
@@ -120,6 +122,9 @@ type StageAdvice = Pick<AdvisedStageTime, 'localSteps' | 'limitedBy'>;
 /** Advises local steps only if they fit and shorten the whole stage, which feature extraction may dominate. */
 function stageAdvice(prepared: PreparedJob, index: number, group: GpuGroup): StageAdvice {
   const { job, stages } = prepared;
+  const planned = stages[index] as PreparedStage;
+  const own = localStepsOf(planned.stage);
+  if (prefersSynchronousSteps(planned.plan)) return { localSteps: own, limitedBy: 'synchronous' };
   const withRounds = (localSteps: number): PreparedJob =>
     withLocalSteps(
       prepared,
@@ -127,7 +132,6 @@ function stageAdvice(prepared: PreparedJob, index: number, group: GpuGroup): Sta
     );
   const timeWith = (localSteps: number): GpuStageTime => stageTimes(withRounds(localSteps), index, group)(group.gpus);
   const [plain, local] = [timeWith(1), timeWith(2)];
-  const planned = stages[index] as PreparedStage;
   const size = exchangeSize(job, withRounds(2).stages[index] as PreparedStage);
   const advice = adviseLocalSteps({
     ...size,
@@ -140,7 +144,6 @@ function stageAdvice(prepared: PreparedJob, index: number, group: GpuGroup): Sta
   const needsNone = plain.steps * plain.exchangeSeconds < savedSecondsMin;
   const pays = !needsNone && plain.seconds - timeWith(advice.localSteps).seconds >= savedSecondsMin;
   const wanted = pays ? advice : { localSteps: 1, limitedBy: needsNone ? null : advice.limitedBy };
-  const own = localStepsOf(planned.stage);
   const changesMemory = wanted.localSteps > 1 !== own > 1;
   const changed = withRounds(wanted.localSteps);
   const fits = !changesMemory || fitsGpu(changed, changed.stages[index] as PreparedStage, group.gpu);

@@ -14,6 +14,8 @@ import { writeFlashClips } from '../../test/support/fixtures/flash-clips.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { gpuJobTime, stageTimes } from './gpu-job-time.ts';
 import { sampleWork } from './gpu-pass-time.ts';
+import { gpuScaling } from './gpu-scaling.ts';
+import { severalGpuSettings } from './gpu-settings.ts';
 import { defaultHardware, type Placement } from './gpu-step-time.ts';
 import { withMergedShards } from './head-batches.ts';
 import { prepareJob } from './prepare-job.ts';
@@ -81,6 +83,16 @@ it('a large job takes synchronous steps on more shards, and its head keeps its b
   assert.deepEqual(await batchesOf(20_000, 'data.shards=128'), [128, 256, 2, true, 1e-3]);
   assert.equal((await prepare(1000, 'data.shards=16')).job.stages[1]?.accumulatesGradients, true);
   assert.deepEqual(await batchesOf(1000), [8, 16, 2, undefined, 1e-3]);
+});
+
+it('a small job on several GPUs neither gets local steps nor is advised to take them', async () => {
+  await writeClipModelOfWidth(path.join(folder, 'wide-for-gpus'), 512);
+  const set = ['model.source=file:wide-for-gpus', 'model.input.size=224', 'trainers.gpus=1', 'epochs=100'];
+  const prepared = await prepare(1000, ...set);
+  const { estimates } = gpuScaling(prepared, defaultHardware);
+  const advised = estimates.flatMap(({ advised }) => advised.stages.map(({ localSteps }) => localSteps));
+  assert.deepEqual(new Set(advised), new Set([1]));
+  assert.equal(severalGpuSettings(prepared, defaultHardware, 4)?.batch?.localSteps ?? 1, 1);
 });
 
 it('only the LoRA stage of a wide model on CPUs prepares its frozen matrices', async () => {

@@ -2,7 +2,7 @@
 // follow, detects a slow exchange, and measures how many of the ready trainers train a stage fastest.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
-import type { StagePlan } from '@thaw/job/job-plan.ts';
+import { prefersSynchronousSteps, type StagePlan } from '@thaw/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { SlowExchange__Output } from '@thaw/proto/gen/thaw/v1/SlowExchange.ts';
 import { stageShards } from '@thaw/schedule/resolved-stage.ts';
@@ -226,7 +226,7 @@ function runningStage({ state, train, beats, now }: Observed, tried: RunningStag
     shards: stageShards(state.plan, plan),
     stepsPerEpoch,
     exchangesPerStep: exchangesPerStep(stepsPerEpoch, localStepsOf(plan)),
-    accumulatesGradients: plan.accumulatesGradients,
+    prefersSynchronousSteps: prefersSynchronousSteps(plan),
     left,
     expectedSteps: expectedSteps(plan, isFirst),
     expectedLeft: likelySteps({ plan, left, isFirst, record }),

@@ -60,8 +60,6 @@ export interface Steps {
   readonly left: number;
   /** The mean number of all-reduces per step, which is below 1 with local steps. */
   readonly exchangesPerStep: number;
-  /** Such a stage keeps its synchronous steps, however slow the exchange is. */
-  readonly accumulatesGradients?: boolean | undefined;
   /** Measured seconds per step for each trainer count that the stage has run with. */
   readonly tried: ReadonlyMap<number, number>;
   /** The node of each current member; undefined if it has reported none. */

@@ -7,6 +7,7 @@ const stage: RunningStage = {
   shards: 2,
   stepsPerEpoch: 1024,
   exchangesPerStep: 1,
+  prefersSynchronousSteps: false,
   left: 5000,
   expectedLeft: 5000,
   task: 'imageClassification',
@@ -43,6 +44,11 @@ it('advice for a slow gradient exchange never suggests lowering the localSteps o
   assert.deepEqual(remedies(slow, { exchangesPerStep: 1 / 2 }), [64, 0]);
   assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], { exchangesPerStep: 1 / 64 }), [0, 1]);
   assert.equal(remedies(slow, { exchangesPerStep: 1 / 64 }), null);
+});
+
+it('local steps are not advised for a stage that prefers synchronous steps', () => {
+  assert.equal(remedies(slow, { prefersSynchronousSteps: true }), null);
+  assert.deepEqual(remedies([beat(0.25, 0.75), beat(0.25, 0.75)], { prefersSynchronousSteps: true }), [0, 1]);
 });
 
 it('longer rounds are not advised for a stage that already takes local steps on many shards', () => {

@@ -14,6 +14,8 @@ export interface RunningStage extends Steps {
   readonly name: string;
   readonly task: TaskName;
   readonly stepsPerEpoch: number;
+  /** Such a stage gets no advice to take local steps, however slow the exchange is. */
+  readonly prefersSynchronousSteps: boolean;
   /** The steps that the stage is expected to take with early stopping: in all, and from now on. */
   readonly expectedSteps: number;
   readonly expectedLeft: number;
@@ -50,8 +52,8 @@ export function findSlowExchange(
   const costs = { ...stage, steps: stage.expectedSteps, computeSeconds, exchangeSeconds: roundSeconds };
   const advised = adviseLocalSteps(costs).localSteps;
   const advisedSeconds = computeSeconds + roundSeconds * exchangesPerStep(stage.stepsPerEpoch, advised);
-  // On many shards, longer rounds than the default for large datasets cost accuracy, above all with adapters (ADR 28).
-  const keepsRounds = stage.shards > defaultShards && (stage.exchangesPerStep < 1 || stage.accumulatesGradients);
+  // On many shards, longer rounds than the default for large datasets cost accuracy (ADR 28).
+  const keepsRounds = stage.prefersSynchronousSteps || (stage.shards > defaultShards && stage.exchangesPerStep < 1);
   const localSteps = !keepsRounds && pays(advisedSeconds) ? advised : 0;
 
   const stepSecondsWith = stepModel(beats, stage, isOneMachine);
