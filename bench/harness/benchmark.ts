@@ -22,6 +22,7 @@ export const optionsSchema = z
     epochs: amount,
     steps: amount,
     workers: amount,
+    gpus: amount,
     members: amounts.readonly(),
     megabytes: amounts.readonly(),
     seconds: amount,
