@@ -73,7 +73,7 @@ async function measure(
   print(`generating ${videos} videos in ${data}`);
   for (const split of ['train', 'val', 'test'] as const)
     await writeMovingDigits(path.join(data, 'clips', split), split, shares[split] * videos);
-  const planted = twinShare * videos;
+  const planted = Math.round(twinShare * videos);
   await writeTwins(path.join(data, 'clips', 'train'), path.join(data, 'clips', 'test'), planted);
   await writeMovingDigits(path.join(data, 'new'), 'new', newShare * videos);
   const keys = (await readdir(data, { recursive: true })).filter((name) => name.endsWith('.mp4'));
