@@ -80,7 +80,7 @@ th,td{padding:.32rem .6rem;border-bottom:1px solid var(--rule);text-align:left;v
 thead th{vertical-align:bottom;background:var(--page);position:sticky;top:0}
 .heat thead th{position:static}
 tbody th{font-weight:600;max-width:16rem;overflow-wrap:anywhere}
-tbody th.word{min-width:6.5rem}
+tbody th.word{min-width:7.75rem}
 td.word{overflow-wrap:anywhere;min-width:6rem}
 .number{text-align:right;white-space:nowrap}
 thead .number{white-space:normal}
