@@ -88,7 +88,7 @@ export const runKinds: Readonly<Record<string, RunKind>> = {
     inference: someVideos,
   },
   'video-lora': { spec: loraJob, inference: someVideos },
-  'video-overlap': {
+  'video-shards': {
     spec: {
       ...loraJob,
       model: { ...loraModel, cut: 'block_1_add2', pooling: 'mean' },

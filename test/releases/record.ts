@@ -51,7 +51,7 @@ const recorders: Readonly<Record<string, Recorder>> = {
 };
 
 const [commit, ...named] = process.argv.slice(2);
-const kinds = named.length > 0 ? named : ['image', 'text', 'video-overlap'];
+const kinds = named.length > 0 ? named : ['image', 'text', 'video-shards'];
 assert.ok(
   commit !== undefined && kinds.every((kind) => kind in recorders),
   `expected COMMIT [KIND...], with kinds among ${Object.keys(recorders).join(', ')}`,

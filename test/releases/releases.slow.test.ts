@@ -31,7 +31,7 @@ const otherUpdates: Readonly<Record<string, number>> = {
   // The local steps of this run left the shards' mean gradient out of the second moment, and continue with it.
   'f0e2283d-local-steps': 1e-2,
   // The gradients of this run were one step late, and it continues with synchronous steps.
-  'de4aafc5a-video-overlap': 3e-2,
+  'de4aafc5a-video-shards': 3e-2,
 };
 
 const skip = await skipWithoutEngine();
