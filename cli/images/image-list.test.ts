@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
 import { test } from 'node:test';
 import { programSources } from '@thaw/common/system/program-list.ts';
+import { compiledPrograms } from '../../packages/setup/programs.mjs';
 import { images, thawImage, trainerImage } from './image-list.ts';
 
 test('every compiled program ships in at least one container image', () => {
@@ -8,6 +11,24 @@ test('every compiled program ships in at least one container image', () => {
   assert.deepEqual([...programs].sort(), Object.keys(programSources).sort());
   const foreign = thawImage.programs.filter((name) => /^@thaw\/train(er|ing)\//.test(programSources[name]));
   assert.deepEqual(foreign, ['loading', 'preprocessor']);
+});
+
+test('a container image has every program that its own programs start, except those of local runs', () => {
+  const { folder } = compiledPrograms();
+  const missing = images.flatMap(({ name, programs }) =>
+    programs.flatMap((program) => {
+      const code = readFileSync(path.join(folder, `${program}.program.cjs`), 'utf8');
+      const started = new Set(code.match(/(?<=programFile\(")\w+/g));
+      return [...started]
+        .filter((one) => !programs.some((own) => own === one))
+        .map((one) => `${name}: ${program} starts ${one}`);
+    }),
+  );
+  assert.deepEqual(missing.sort(), [
+    'thaw-trainer: cli starts coordinator',
+    'thaw: cli starts inference',
+    'thaw: cli starts trainer',
+  ]);
 });
 
 test("container images expose Thaw's programs as commands, but not its internal worker scripts", () => {

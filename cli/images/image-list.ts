@@ -1,5 +1,4 @@
-// Defines the contents of the two container images. Programs come from the list that setup compiles, so new ones are
-// included automatically.
+// Defines the contents of the two container images.
 
 import { type ProgramName, programSources } from '@thaw/common/system/program-list.ts';
 
@@ -20,10 +19,26 @@ export interface ImageContents {
   readonly command: string;
 }
 
-const names = Object.keys(programSources) as ProgramName[];
-/** Preprocessing pods need no engine, so they start from the small image. */
-const isTrainerProgram = (name: ProgramName): boolean =>
-  name !== 'preprocessor' && /^@thaw\/(trainer|inference)\//.test(programSources[name]);
+const imageOfProgram: Readonly<Record<ProgramName, ImageName | 'both'>> = {
+  cli: 'both',
+  coordinator: 'thaw',
+  digests: 'both',
+  trainer: 'thaw-trainer',
+  comms: 'thaw-trainer',
+  loading: 'both',
+  trial: 'thaw-trainer',
+  // Preprocessing pods need no engine, so they start from the small image.
+  preprocessor: 'thaw',
+  inference: 'thaw-trainer',
+  decoding: 'thaw-trainer',
+  operator: 'thaw',
+};
+
+function programsOf(image: ImageName): ProgramName[] {
+  return (Object.keys(imageOfProgram) as ProgramName[]).filter((name) =>
+    [image, 'both'].includes(imageOfProgram[name]),
+  );
+}
 
 /**
  * Maps command names to programs: `thaw` is the CLI, `thaw-trainer` the trainer. Only a package's main.ts and the
@@ -36,9 +51,9 @@ function commandsOf(programs: readonly ProgramName[]): Map<string, ProgramName> 
   return new Map(entryPoints.map((name) => [name === 'cli' ? 'thaw' : `thaw-${name}`, name]));
 }
 
-const nonTrainerPrograms = names.filter((name) => !isTrainerProgram(name) || name === 'loading');
+const nonTrainerPrograms = programsOf('thaw');
 const nonTrainerCommands = commandsOf(nonTrainerPrograms);
-const trainerPrograms = names.filter((name) => isTrainerProgram(name) || name === 'cli');
+const trainerPrograms = programsOf('thaw-trainer');
 
 export const thawImage: ImageContents = {
   name: 'thaw',
