@@ -16,7 +16,9 @@ const images = { task: 'imageClassification', model: { source: 'file:cnn', input
 const imageJob = { ...images, data: { source: 'file:images' } };
 const someImages = ['predict', 'images/circle/000.png', 'images/square/001.png', 'images/stripes/002.png'] as const;
 const videoModel = { source: 'file:vjepa', input: { size: 24 } };
-const videoJob = { task: 'videoClassification', model: videoModel, data: { source: 'file:videos' } };
+/** The clips are near-duplicates of each other. */
+const videos = { source: 'file:videos', split: { official: true } };
+const videoJob = { task: 'videoClassification', model: videoModel, data: videos };
 /** The default rank exceeds the model's width. */
 const loraModel = { ...videoModel, adapters: { rank: 4 } };
 /** With the default metric, a head that makes no errors would have its LoRA stage rolled back. */
@@ -92,7 +94,7 @@ export const runKinds: Readonly<Record<string, RunKind>> = {
     spec: {
       ...loraJob,
       model: { ...loraModel, cut: 'block_1_add2', pooling: 'mean' },
-      data: { source: 'file:videos', shards: 16 },
+      data: { ...videos, shards: 16 },
     },
     inference: someVideos,
   },
