@@ -65,13 +65,6 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       load: async () => (await import('./quality/large-lora.ts')).benchLargeLora,
       accumulates: true,
     },
-    'gpu-video': {
-      summary: 'Video jobs with the whole V-JEPA 2 on a GPU',
-      note: 'Needs an NVIDIA GPU with 40 GB. Results accumulate.',
-      options: { methods: 'default,local-steps,large,large-shared', folder: 'PATH (keeps the output folders)' },
-      accumulates: true,
-      load: async () => (await import('./quality/gpu-video.ts')).benchGpuVideo,
-    },
     'video-lora': {
       summary: 'The LoRA stage on GRID: restarts, shards and bfloat16',
       note: 'Takes three hours of CPU time. Results accumulate.',
@@ -377,11 +370,7 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
     'full-size': {
       summary: 'A whole job on 250,000 videos in a bucket, with faults',
       note: 'Takes two hours on two cores, and 10 GB of disk space. Results accumulate.',
-      options: {
-        sizes: '25000,250000 (videos)',
-        gpus: '0 (with 1, the trainers share a GPU)',
-        folder: 'PATH (a stopped benchmark continues there)',
-      },
+      options: { sizes: '25000,250000 (videos)', folder: 'PATH (a stopped benchmark continues there)' },
       accumulates: true,
       load: async () => (await import('./large-video/full-size/full-size.ts')).benchFullSize,
     },

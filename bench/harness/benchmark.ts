@@ -22,7 +22,6 @@ export const optionsSchema = z
     epochs: amount,
     steps: amount,
     workers: amount,
-    gpus: amount,
     members: amounts.readonly(),
     megabytes: amounts.readonly(),
     seconds: amount,

@@ -296,19 +296,13 @@ export const largerDatasets = {
   },
 } satisfies Record<string, LargerDataset>;
 
-const datasetFolder = ({ name }: DatasetSource): string => path.join(cacheDirectory(process.env), 'quality', name);
-
-/** The folder that contains the dataset's `data`; null if it has not been fetched. */
-export function cachedDataset(dataset: DatasetSource): string | null {
-  return existsSync(datasetFolder(dataset)) ? datasetFolder(dataset) : null;
-}
-
 /** Fetches and arranges a dataset unless it is cached. Returns the folder that contains its `data`. */
 export async function fetchDataset(dataset: DatasetSource, python: Python): Promise<string> {
   const { repository, commit, paths, name: layout } = dataset;
-  const folder = datasetFolder(dataset);
+  const root = path.join(cacheDirectory(process.env), 'quality');
+  const folder = path.join(root, layout);
   if (existsSync(folder)) return folder;
-  const clone = path.join(folder, '..', 'repositories', layout);
+  const clone = path.join(root, 'repositories', layout);
   if (!existsSync(clone)) await execute('git', ['clone', '--bare', `https://github.com/${repository}.git`, clone]);
   const source = await mkdtemp(`${folder}-`);
   try {

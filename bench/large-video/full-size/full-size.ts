@@ -24,8 +24,6 @@ import { type MeasuredPhase, measuredPhases } from './progress-log.ts';
 
 export interface FullSizeResult extends Omit<RunRecord, 'readings'> {
   readonly videos: number;
-  /** The GPU that the trainers have shared, with its driver and libraries; absent on CPUs. */
-  readonly gpu?: string;
   readonly phases: readonly MeasuredPhase[];
   readonly datasetBytes: number;
   /** The features and compact copies on the disk. */
@@ -39,36 +37,30 @@ export interface FullSizeResult extends Omit<RunRecord, 'readings'> {
   readonly prediction: Awaited<ReturnType<typeof predictNew>>;
 }
 
-const jobOn = (gpus: number) =>
-  JSON.stringify({
-    task: 'videoClassification',
-    model: { source: 'hf:facebook/vjepa2-vitl-fpc64-256', cut: 'block_0_add2', input: { size: 32 } },
-    data: 's3://data/clips',
-    train: { microBatch: 2, schedule: { epochs: 1 } },
-    trainers: { gpus },
-  });
+const job = {
+  task: 'videoClassification',
+  model: { source: 'hf:facebook/vjepa2-vitl-fpc64-256', cut: 'block_0_add2', input: { size: 32 } },
+  data: 's3://data/clips',
+  train: { microBatch: 2, schedule: { epochs: 1 } },
+};
 
 /** The shares that Thaw gives the splits of 250,000 videos. */
 export const shares = { train: 0.92, val: 0.04, test: 0.04 } as const;
 export const twinShare = 0.002;
 const newShare = 0.04;
 
-export async function benchFullSize({ sizes = [25_000, 250_000], gpus = 0, folder }: BenchmarkOptions, print: Print) {
+export async function benchFullSize({ sizes = [25_000, 250_000], folder }: BenchmarkOptions, print: Print) {
   await inFolder(async (root) => {
     for (const videos of sizes) {
-      const result = await measure(path.join(root, `${videos}`), { videos, gpus }, print);
+      const result = await measure(path.join(root, `${videos}`), videos, print);
       print(JSON.stringify(result));
-      await saveResult('full-size', result, ['videos', 'gpu']);
+      await saveResult('full-size', result, ['videos']);
     }
   }, folder);
   return readResults<FullSizeResult>('full-size');
 }
 
-async function measure(
-  cwd: string,
-  { videos, gpus }: Readonly<Record<'videos' | 'gpus', number>>,
-  print: Print,
-): Promise<FullSizeResult> {
+async function measure(cwd: string, videos: number, print: Print): Promise<FullSizeResult> {
   const [data, cache] = [path.join(cwd, 'data'), path.join(cwd, 'cache')];
   print(`generating ${videos} videos in ${data}`);
   for (const split of ['train', 'val', 'test'] as const)
@@ -87,11 +79,10 @@ async function measure(
     latencyMilliseconds: 20,
   });
   try {
-    await writeFile(path.join(cwd, 'job.yaml'), jobOn(gpus));
+    await writeFile(path.join(cwd, 'job.yaml'), JSON.stringify(job));
     if (!existsSync(cache)) await ownCache(cache);
     // Unlike a test, the job decides for itself how many trainers a stage uses.
-    const env = { ...bucket.env, THAW_CACHE: cache, THAW_USE_ALL_TRAINERS: '' };
-    const options = { cwd, env: { ...env, CUDA_VISIBLE_DEVICES: gpus > 0 ? '0,0' : '' } };
+    const options = { cwd, env: { ...bucket.env, THAW_CACHE: cache, THAW_USE_ALL_TRAINERS: '' } };
     const planned = await plannedFigures(options);
     bucket.counts.featureBytes = 0;
     print(`training; the log is ${path.join(cwd, 'run.log')}`);
@@ -99,7 +90,6 @@ async function measure(
     const report = await reportIn(cwd, 'out');
     return {
       videos,
-      ...(gpus > 0 && { gpu: report.engineClass.gpu }),
       ...record,
       phases: measuredPhases(readings),
       datasetBytes: [...objects].reduce((sum, [key, { length }]) => sum + (key.startsWith('clips') ? length : 0), 0),
@@ -115,12 +105,12 @@ async function measure(
   }
 }
 
-/** The plan's times are those of two typical CPU trainers or A100s, and exclude decoding. */
+/** The plan's times are those of two typical CPU trainers, and exclude decoding. */
 async function plannedFigures({ cwd, env = {} }: ThawOptions) {
   const { stdout } = await runCommand(['plan', 'job.yaml', '--trainers', '2', '--json'], { cwd, env });
   const { trainer } = JSON.parse(stdout) as { trainer: Record<'memoryBytes' | 'featureBytes', number> };
   const prepared = await prepareJob({
-    jobText: await readFile(path.join(cwd, 'job.yaml'), 'utf8'),
+    jobText: JSON.stringify(job),
     fileName: 'job.yaml',
     baseDir: cwd,
     cacheDirectory: String(env.THAW_CACHE),
