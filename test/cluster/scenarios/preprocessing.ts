@@ -1,8 +1,9 @@
 // A staged job on real videos in a real S3 server, with preprocessing pods. Every case must end with the weights of a
 // local run. Needs the images from test/cluster/load and `weed` on PATH, and installs the operator. The case `queue`
 // runs only if it is named, and needs `test/cluster/kueue`.
-// Usage: `node --import tsx test/cluster/scenarios/preprocessing.ts FOLDER [CASE…]`, where FOLDER has a few hundred
-// short videos in train/CLASS, valid/CLASS and test/CLASS.
+// Usage: `node --import tsx test/cluster/scenarios/preprocessing.ts FOLDER [CASE…]`, where FOLDER has short
+// videos in train/CLASS, valid/CLASS and test/CLASS. The bound on downloads needs about 400 training videos, because the
+// determinism check and the deleted pod read a fixed number again.
 
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';

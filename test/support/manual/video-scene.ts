@@ -46,7 +46,7 @@ const s3Curl =
 const listLabels = `${s3Curl} "$AWS_ENDPOINT_URL/videos?list-type=2&prefix=labels"`;
 const secondPod = '-l job-name=predict,batch.kubernetes.io/job-completion-index=1';
 /**
- * Fails unless the two halves of each row are equal. Numbers may differ by 1e-6, because on CPUs without AVX-512 their
+ * Fails unless the two halves of each row are equal. Numbers may differ by 1e-6, because on some CPUs their
  * last digit depends on the sample's position in its batch.
  */
 const equalHalves = `awk -F, '{ for (i = 1; i <= NF / 2; i++) { a = $i; b = $(i + NF / 2); if (a != b && (a !~ /^[0-9]/ || (a - b) ^ 2 > 1e-12)) { print; exit 1 } } }'`;
