@@ -3,7 +3,7 @@
 // shorter than the training length. There is no augmentation or dropout.
 
 import { createEngine } from '@thaw/engine/create-engine.ts';
-import type { EngineClass, StageProgram } from '@thaw/engine/engine.ts';
+import type { EngineClass } from '@thaw/engine/engine.ts';
 import { predictWindows } from '@thaw/engine/sliding-windows.ts';
 import { withKvCache } from '@thaw/engine/text-generation/kv-cache.ts';
 import { type GeneratedAnswer, type TopLogprobs, topLogprobs } from '@thaw/engine/text-generation/top-logprobs.ts';
@@ -116,12 +116,12 @@ export async function openModel({ weights, ...model }: InferenceModel): Promise<
     async prepare() {
       if (windowing) return prepareLong(usual, windowing);
       const run = (rows: number): void => {
-        compute(usual.program(rows), [], { rowBytes: usual.reader.rowBytes, rows });
+        compute(usual, [], { rowBytes: usual.reader.rowBytes, rows });
       };
       const useful = gpus > 0 ? gpuBatchSizes(run, usual.blockSize) : usefulBatchSizes(run);
       batchSizes = useful.filter((rows) => rows <= usual.blockSize);
       for (const rowBytes of models.coarseSizes.filter((size) => size < usual.reader.rowBytes))
-        compute(models.sized(rowBytes).program(1), [], { rowBytes, rows: 1 });
+        compute(models.sized(rowBytes), [], { rowBytes, rows: 1 });
       return batchSizes[0] ?? 1;
     },
     async predict(samples, isLowLatency = false, notify = () => undefined) {
@@ -221,7 +221,7 @@ function predict(
   for (const { block, ...shape } of batchSizes
     ? smallBatches(models, readable, batchSizes)
     : blocks(models, readable)) {
-    const blockOutputs = compute(models.sized(shape.rowBytes).program(shape.rows), block, shape);
+    const blockOutputs = compute(models.sized(shape.rowBytes), block, shape);
     for (const [position, row] of block.entries()) outputs.set(row, blockOutputs[position] as Float32Array);
   }
   return found.map((row) => {
@@ -246,16 +246,19 @@ function meanPrediction(viewPredictions: readonly Prediction[], temperature: num
 
 /** Computes the model's outputs for a block, padding it if necessary. The first call takes seconds longer. */
 function compute(
-  program: StageProgram,
+  { program }: SizedModel,
   block: readonly FullLengthRow[],
   { rowBytes, rows }: BatchShape,
 ): Float32Array[] {
   const input = new Uint8Array(rows * rowBytes);
   for (const [row, { bytes }] of block.entries())
     input.fill(0xff, row * rowBytes + bytes.length, (row + 1) * rowBytes).set(bytes, row * rowBytes);
-  const blockOutputs = program.outputs(program.features(input));
-  const size = blockOutputs.length / rows;
-  return block.map((_, row) => blockOutputs.slice(row * size, (row + 1) * size));
+  const features = program(rows).features(input);
+  const size = features.length / rows;
+  // In a batch, the output layer's rounding depends on a sample's position, so it computes one sample at a time.
+  // An empty block warms the model up, including that layer.
+  const length = Math.max(1, block.length);
+  return Array.from({ length }, (_, row) => program(1).outputs(features.subarray(row * size, (row + 1) * size)));
 }
 
 /** Applies temperature scaling. A temperature of 1 leaves the probabilities bitwise unchanged. */

@@ -45,15 +45,10 @@ const s3Curl =
   'curl -sf --aws-sigv4 aws:amz:us-east-1:s3 -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H x-amz-content-sha256:UNSIGNED-PAYLOAD';
 const listLabels = `${s3Curl} "$AWS_ENDPOINT_URL/videos?list-type=2&prefix=labels"`;
 const secondPod = '-l job-name=predict,batch.kubernetes.io/job-completion-index=1';
-/**
- * Fails unless the two halves of each row are equal. Numbers may differ by 1e-6, because on some CPUs their
- * last digit depends on the sample's position in its batch.
- */
-const equalHalves = `awk -F, '{ for (i = 1; i <= NF / 2; i++) { a = $i; b = $(i + NF / 2); if (a != b && (a !~ /^[0-9]/ || (a - b) ^ 2 > 1e-12)) { print; exit 1 } } }'`;
 const comparedParts = [
   'thaw predict out/videos s3://videos/new --csv local.csv',
   `${s3Curl} "$AWS_ENDPOINT_URL/videos/labels/new-0000[0-2]-of-00003.csv" | grep s3: | sort > parts.csv`,
-  `grep s3: local.csv | sort | paste -d, - parts.csv | ${equalHalves}`,
+  'grep s3: local.csv | sort | cmp - parts.csv',
   'wc -l < parts.csv',
   `${listLabels} | grep -o '<Key>labels/new[^<]*[^/]</Key>' | wc -l`,
   `kubectl logs --tail=-1 ${secondPod}`,
