@@ -2,8 +2,8 @@
 // local run. Needs the images from test/cluster/load and `weed` on PATH, and installs the operator. The case `queue`
 // runs only if it is named, and needs `test/cluster/kueue`.
 // Usage: `node --import tsx test/cluster/scenarios/preprocessing.ts FOLDER [CASE…]`, where FOLDER has short
-// videos in train/CLASS, valid/CLASS and test/CLASS. The bound on downloads needs about 400 training videos, because the
-// determinism check and the deleted pod read a fixed number again.
+// videos in train/CLASS, valid/CLASS and test/CLASS. The bound on downloads holds for 471 training videos but not for
+// 160, because the determinism check and the deleted pod download a fixed number again.
 
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
