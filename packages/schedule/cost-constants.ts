@@ -16,12 +16,42 @@ export const exchangeCosts = {
   sharedMemorySecondsPerByte: 2e-9,
 } as const;
 
-/** The GPU that all estimates assume, at its peak rates. */
-export const referenceGpu = {
-  name: 'NVIDIA A100 40GB',
-  memoryBytes: 40 * 2 ** 30,
-  matmulFlops: { float32: 19.5e12, tf32: 156e12, bfloat16: 312e12 },
-  memoryBytesPerSecond: 1555e9,
+export interface GpuProfile {
+  readonly name: string;
+  readonly memoryBytes: number;
+  /** The peak rates of the data sheet. */
+  readonly matmulFlops: Readonly<Record<'float32' | 'tf32' | 'bfloat16', number>>;
+  readonly memoryBytesPerSecond: number;
+}
+
+export const gpuProfiles = {
+  a100: {
+    name: 'NVIDIA A100 40GB',
+    memoryBytes: 40 * 2 ** 30,
+    matmulFlops: { float32: 19.5e12, tf32: 156e12, bfloat16: 312e12 },
+    memoryBytesPerSecond: 1555e9,
+  },
+  h200: {
+    name: 'NVIDIA H200',
+    memoryBytes: 140 * 2 ** 30,
+    matmulFlops: { float32: 67e12, tf32: 495e12, bfloat16: 990e12 },
+    memoryBytesPerSecond: 4800e9,
+  },
+} as const satisfies Record<string, GpuProfile>;
+
+/** The GPU that estimates assume by default, and by which rules size a job. */
+export const referenceGpu: GpuProfile = gpuProfiles.a100;
+
+/** The costs of a kernel on an H200. Other GPUs are assumed to have the same. */
+export const kernelCosts = {
+  /** The shares of the peak rates that large kernels reach. */
+  matmulShare: 0.65,
+  attentionShare: 0.3,
+  memoryShare: 0.85,
+  /** The GPU's time for a kernel of any size. */
+  fixedSeconds: 3.5e-6,
+  /** The host's time for a launch: in TensorFlow, in cuBLAS or cuDNN, and in the driver. */
+  launchSeconds: 15e-6,
 } as const;
 
 /** GPU memory traffic outside matmuls and convolutions, in passes over a float32 tensor. */

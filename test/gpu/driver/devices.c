@@ -120,13 +120,21 @@ int cudaGetDeviceProperties_v2(char *properties, int device) {
 static char contexts[DEVICES_MAX];
 static __thread char *current;
 
-int cuDevicePrimaryCtxRetain(void **context, int device) { return *context = contexts + device, OK; }
-int cuDevicePrimaryCtxGetState(int device, unsigned *flags, int *is_active) { return *flags = *is_active = 0, OK; }
+// As in CUDA 12, cudaSetDevice() activates the primary context. TensorFlow leaves the flags of an active context as they are.
+static int is_context_active;
+static unsigned context_flags;
+
+int has_blocking_sync(void) { return (context_flags & 7) == 4; }
+int cuDevicePrimaryCtxSetFlags_v2(int device, unsigned flags) { return context_flags = flags, OK; }
+int cuDevicePrimaryCtxRetain(void **context, int device) { return is_context_active = 1, *context = contexts + device, OK; }
+int cuDevicePrimaryCtxGetState(int device, unsigned *flags, int *is_active) {
+  return *flags = context_flags, *is_active = is_context_active, OK;
+}
 int cuCtxSetCurrent(void *context) { return current = context, OK; }
 int cuCtxGetCurrent(void **context) { return *context = current, OK; }
 int cuCtxGetDevice(int *device) { return *device = current ? current - contexts : 0, OK; }
 int cuCtxGetStreamPriorityRange(int *least, int *greatest) { return *least = 0, *greatest = -5, OK; }
-int cudaSetDevice(int device) { return current = contexts + device, OK; }
+int cudaSetDevice(int device) { return is_context_active = 1, current = contexts + device, OK; }
 int cudaGetDevice(int *device) { return cuCtxGetDevice(device); }
 int cuStreamGetCtx(void *stream, void **context) { return cuCtxGetCurrent(context); }
 

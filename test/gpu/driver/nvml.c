@@ -1,5 +1,5 @@
 // The NVML functions behind the trainers' GPU metrics. Like the real NVML, they ignore CUDA_VISIBLE_DEVICES.
-// GPU n reports a utilization of 10 * (n + 1) percent, so that a test can tell which device was queried.
+// Outside the timing mode, GPU n reports a utilization of 10 * (n + 1) percent, so that a test can tell which device was queried.
 // With NULL_GPU_MIG=1 every device is a MIG instance, which has no utilization.
 #include "null-gpu.h"
 
@@ -46,5 +46,6 @@ int nvmlDeviceGetMemoryInfo(uintptr_t handle, Memory *memory) {
 
 int nvmlDeviceGetUtilizationRates(uintptr_t handle, Utilization *rates) {
   if (is_mig()) return NOT_SUPPORTED;
-  return *rates = (Utilization){10 * handle, 1}, OK;
+  double share = utilization();
+  return *rates = (Utilization){share < 0 ? 10 * handle : 100 * share + 0.5, 1}, OK;
 }

@@ -14,7 +14,7 @@ enum { NOT_READY = 600, ILLEGAL_ADDRESS = 700, QUEUE_DEPTH = 1024, DEFAULT_STREA
 struct Timeline { double end; int has_kernels; };
 
 static int is_timed, busy_log;
-static double flops_rate, memory_rate, pinned_rate, pageable_rate;
+static double flops_rate, attention_rate, memory_rate, pinned_rate, pageable_rate, launch_seconds, kernel_seconds, busy;
 static Timeline default_stream, engines[ENGINES], whole_device, queue[QUEUE_DEPTH];
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -22,6 +22,9 @@ __attribute__((constructor)) static void read_settings(void) {
   is_timed = atoi(setting("NULL_GPU_TIMING", "0"));
   busy_log = open(setting("NULL_GPU_BUSY_LOG", ""), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   flops_rate = 1e12 * atof(setting("NULL_GPU_TFLOPS", "156"));
+  attention_rate = 1e12 * atof(setting("NULL_GPU_ATTENTION_TFLOPS", setting("NULL_GPU_TFLOPS", "156")));
+  launch_seconds = 1e-6 * atof(setting("NULL_GPU_LAUNCH_US", "15"));
+  kernel_seconds = 1e-6 * atof(setting("NULL_GPU_KERNEL_US", "3.5"));
   memory_rate = 1e9 * atof(setting("NULL_GPU_MEMORY_GBPS", "1555"));
   pinned_rate = 1e9 * atof(setting("NULL_GPU_PINNED_GBPS", "25"));
   pageable_rate = 1e9 * atof(setting("NULL_GPU_PAGEABLE_GBPS", "10"));
@@ -38,15 +41,16 @@ static void sleep_until(double end) {
   while (end > now() && clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, NULL) == EINTR) {}
 }
 
-// Like CUDA, a waiting thread spins unless the context has the flag CU_CTX_SCHED_BLOCKING_SYNC.
-static int is_blocking;
-int cuDevicePrimaryCtxSetFlags_v2(int device, unsigned flags) { return is_blocking = (flags & 7) == 4, OK; }
+static void spin_until(double end) {
+  while (end > now()) {}
+}
 
+// Like CUDA, a waiting thread spins unless the context has the flag CU_CTX_SCHED_BLOCKING_SYNC.
 static void wait_until(double end) {
   double seconds = end - now();
-  if (is_blocking || seconds <= 0) return sleep_until(end);
+  if (has_blocking_sync() || seconds <= 0) return sleep_until(end);
   tally("spinning ns", 1e9 * seconds);
-  while (end > now()) {}
+  spin_until(end);
 }
 
 static double later(double a, double b) { return a > b ? a : b; }
@@ -65,7 +69,7 @@ static double end_of(Timeline *timeline) {
 // Appends a line to the file NULL_GPU_BUSY_LOG about every 10 ms of kernel activity: the Unix time at which a kernel
 // ends, and the seconds of all kernels up to it. Called with the lock held.
 static void log_busy(double end, double seconds) {
-  static double busy, logged_at;
+  static double logged_at;
   busy += seconds;
   if (busy_log < 0 || end - logged_at < 0.01) return;
   struct timespec time;
@@ -74,12 +78,25 @@ static void log_busy(double end, double seconds) {
   logged_at = end;
 }
 
+// A launch occupies its thread for launch_seconds. TensorFlow's own work since the last launches counts toward that, so the
+// result is the same on any CPU that is fast enough.
+static void pay_for_launch(void) {
+  static const double counted_seconds_max = 0.0005;
+  static __thread double paid_until;
+  paid_until = later(paid_until, now() - counted_seconds_max) + launch_seconds;
+  spin_until(paid_until);
+}
+
 static void enqueue(Timeline *stream, Engine engine, double seconds) {
   static unsigned launched;
   if (engine == KERNELS) resolve(stream)->has_kernels = 1;
   if (!is_timed) return;
   Timeline *slot = engine == KERNELS ? queue + __atomic_fetch_add(&launched, 1, __ATOMIC_RELAXED) % QUEUE_DEPTH : NULL;
-  if (slot) wait_until(end_of(slot));
+  if (slot) {
+    pay_for_launch();
+    wait_until(end_of(slot));
+    seconds += kernel_seconds;
+  }
   pthread_mutex_lock(&lock);
   double end = later(now(), later(resolve(stream)->end, engines[engine].end)) + seconds;
   resolve(stream)->end = engines[engine].end = end;
@@ -87,6 +104,21 @@ static void enqueue(Timeline *stream, Engine engine, double seconds) {
   if (slot) slot->end = end, log_busy(end, seconds);
   pthread_mutex_unlock(&lock);
   tally(engine == KERNELS ? "busy ns" : "copying ns", 1e9 * seconds);
+}
+
+// Like NVML, this averages over a sample period of at least a sixth of a second.
+double utilization(void) {
+  static double sampled_at, sampled_busy, share;
+  if (!is_timed) return -1;
+  pthread_mutex_lock(&lock);
+  double time = now(), completed = busy - later(0, engines[KERNELS].end - time);
+  if (time - sampled_at >= 1 / 6.0) {
+    share = later(0, completed - sampled_busy) / (time - sampled_at);
+    sampled_at = time, sampled_busy = completed;
+  }
+  double found = share < 1 ? share : 1;
+  pthread_mutex_unlock(&lock);
+  return found;
 }
 
 Precision tf32_if_available(void) {
@@ -100,7 +132,8 @@ void run_matmul(Timeline *stream, const char *kind, Precision precision, double 
   char name[32];
   snprintf(name, sizeof name, "flops %s %s", kind, precisions[precision].name);
   tally(name, flops);
-  enqueue(stream, KERNELS, later(flops / (flops_rate * precisions[precision].rate), bytes / memory_rate));
+  double rate = (strcmp(kind, "attention") == 0 ? attention_rate : flops_rate) * precisions[precision].rate;
+  enqueue(stream, KERNELS, later(flops / rate, bytes / memory_rate));
 }
 
 void run_kernel(Timeline *stream, const char *name, double bytes) {

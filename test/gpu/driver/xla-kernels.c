@@ -21,6 +21,8 @@ __attribute__((constructor)) static void request_dump(void) {
   free(flags);
 }
 
+static long number_of(const char *file) { return atol(strrchr(file, '/') + strlen("/module_")); }
+
 // Returns the text of the newest program, which the caller frees; NULL if there is none.
 static char *newest_program(void) {
   const char *folder = NULL;
@@ -30,7 +32,11 @@ static char *newest_program(void) {
   snprintf(pattern, sizeof pattern, "%.*s/module_*gpu_after_optimizations.txt", (int)strcspn(folder, " "), folder);
   glob_t found;
   if (glob(pattern, 0, NULL, &found) != 0) return NULL;
-  FILE *file = fopen(found.gl_pathv[found.gl_pathc - 1], "r");
+  // The programs are numbered, and the numbers differ in length.
+  const char *newest = found.gl_pathv[0];
+  for (size_t i = 1; i < found.gl_pathc; i++)
+    if (number_of(found.gl_pathv[i]) > number_of(newest)) newest = found.gl_pathv[i];
+  FILE *file = fopen(newest, "r");
   if (!file || getdelim(&text, &(size_t){0}, 0, file) < 0) abort();
   fclose(file);
   globfree(&found);
