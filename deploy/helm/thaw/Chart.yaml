@@ -4,5 +4,5 @@ name: thaw
 description: Deterministic, fault-tolerant fine-tuning of pretrained image,
   video and language models on one machine or Kubernetes
 type: application
-version: 0.8.0
-appVersion: 0.8.0
+version: 0.9.0-dev
+appVersion: 0.9.0-dev
