@@ -22,7 +22,7 @@ const digestOf = async (options?: Partial<Options>) =>
 
 for (const clipNorm of [16, 0.01]) {
   test(`the weights are those of ordinary synchronous steps, with a clipping norm of ${clipNorm}`, async () => {
-    const options = { optimizer: { kind: 'sgd' }, steps, clipNorm } as const;
+    const options = { optimizer: { kind: 'sgd' }, steps, clipNorm, noise: 10 } as const;
     const [{ tensor, weights }, ordinary] = [await accumulated(options), await trained(options)];
     const change = (values: Iterable<number>) => Array.from(values, (x) => x - 1);
     const distance = relativeDistance(change(tensor.value), change(ordinary.tensor.value));
@@ -31,11 +31,11 @@ for (const clipNorm of [16, 0.01]) {
   });
 }
 
-test("an element of a sample's gradient counts as at most 16", async () => {
+test("an element of a sample's gradient counts as at most 7.5", async () => {
   const { tensor } = await accumulated({ optimizer: { kind: 'sgd' }, steps: 1, noise: 1e6 });
   const shards = Array.from({ length: defaultShards }, (_, shard) => gradientAt(Array(length).fill(1), 1, shard, 1e6));
   const mean = (i: number) =>
-    shards.reduce((sum, one) => sum + Math.max(-16, Math.min(16, one[i] as number)), 0) / defaultShards;
+    shards.reduce((sum, one) => sum + Math.max(-7.5, Math.min(7.5, one[i] as number)), 0) / defaultShards;
   assert.ok(
     relativeDistance(
       tensor.value,

@@ -5,8 +5,11 @@ import { nonFiniteBits } from '@thaw/common/wire/frames/announcement.ts';
 import { scaleExponent } from '../collective/core/scale.ts';
 import type { StepOptions } from '../step/training-step.ts';
 
-/** Far above the usual elements of a sample's gradient. A higher limit would make the integers too coarse. */
-const sampleElementMax = 16;
+/**
+ * Four times the largest element of V-JEPA 2's gradient per sample (ADR 53). A power of two would cost the integers one more
+ * bit.
+ */
+const sampleElementMax = 7.5;
 
 /**
  * The elements of a shard's gradient are clamped to ±`elementMax`. The scale is therefore known before the step, and a
