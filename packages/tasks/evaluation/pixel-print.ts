@@ -35,34 +35,7 @@ export function printBytesOf(shape: PixelShape): number {
 
 /** Returns signed levels. Each channel has a mean of zero, and so has each cell's motion. The histogram has square roots. */
 export function pixelPrint(pixels: Uint8Array, shape: PixelShape): Int8Array {
-  const [, width = 1, height = 1, frames = 1] = shape.toReversed();
-  const { frames: read, side } = reads[shape.length > 3 ? 'clip' : 'image'];
-  const [gray, red, blue] = [0, 1, 2].map(() => new Float64Array(grayCells)) as [
-    Float64Array,
-    Float64Array,
-    Float64Array,
-  ];
-  const byPhase = Array.from({ length: phases }, () => new Float64Array(grayCells));
-  const histogram = new Uint32Array(histogramBins);
-  const [rows, columns] = [spread(height, side), spread(width, side)];
-  const weight = grayCells / (read * rows.length * columns.length);
-  for (const [i, frame] of spread(frames, read).entries()) {
-    const phase = byPhase[Math.floor((i * phases) / read)] as Float64Array;
-    for (let row = 0; row < rows.length; row++) {
-      const start = (frame * height + (rows[row] as number)) * width;
-      const firstCell = Math.floor((row * sides.gray) / rows.length) * sides.gray;
-      for (let column = 0; column < columns.length; column++) {
-        const at = 3 * (start + (columns[column] as number));
-        const [r, g, b] = [pixels[at] as number, pixels[at + 1] as number, pixels[at + 2] as number];
-        const [cell, level] = [firstCell + Math.floor((column * sides.gray) / columns.length), (r + 2 * g + b) / 4];
-        (gray[cell] as number) += weight * level;
-        (red[cell] as number) += weight * (r - level);
-        (blue[cell] as number) += weight * (b - level);
-        (phase[cell] as number) += phases * weight * level;
-        (histogram[binOf(level, r - level, b - level)] as number) += 1;
-      }
-    }
-  }
+  const { gray, red, blue, byPhase, histogram } = cellMeans(pixels, shape);
   const changeOf = (phase: Float64Array) => phase.map((level, cell) => level - (gray[cell] as number));
   const values = [
     ...centered([...gray]),
@@ -83,9 +56,54 @@ export function pixelPrint(pixels: Uint8Array, shape: PixelShape): Int8Array {
   return print;
 }
 
-function binOf(gray: number, red: number, blue: number): number {
-  const [redBin = 0, blueBin = 0] = [colorBinByLevel[Math.floor(red) + 256], colorBinByLevel[Math.floor(blue) + 256]];
-  return (Math.floor((gray * grayBins) / 256) * colorBins + redBin) * colorBins + blueBin;
+/** Sums of quarter levels for each cell, which are integers. */
+interface Sums {
+  readonly gray: Int32Array;
+  readonly red: Int32Array;
+  readonly blue: Int32Array;
+  readonly histogram: Int32Array;
+}
+
+function cellMeans(pixels: Uint8Array, shape: PixelShape) {
+  const [, width = 1, height = 1, frames = 1] = shape.toReversed();
+  const { frames: read, side } = reads[shape.length > 3 ? 'clip' : 'image'];
+  const cells = () => new Int32Array(grayCells);
+  const shared = { red: cells(), blue: cells(), histogram: new Int32Array(histogramBins) };
+  const byPhase = Array.from({ length: phases }, (): Sums => ({ gray: cells(), ...shared }));
+  const [rows, columns] = [spread(height, side), Int32Array.from(spread(width, side))];
+  for (const [i, frame] of spread(frames, read).entries()) {
+    const sums = byPhase[Math.floor((i * phases) / read)] as Sums;
+    for (let row = 0; row < side; row++) {
+      const start = 3 * (frame * height + (rows[row] as number)) * width;
+      addRow(sums, Math.floor((row * sides.gray) / side) * sides.gray, pixels.subarray(start), columns);
+    }
+  }
+  const means = (sums: Int32Array, factor = 1) =>
+    new Float64Array(sums).map((sum) => (factor * grayCells * sum) / (4 * read * side * side));
+  return {
+    gray: means(cells().map((_, cell) => byPhase.reduce((sum, { gray }) => sum + (gray[cell] as number), 0))),
+    red: means(shared.red),
+    blue: means(shared.blue),
+    byPhase: byPhase.map(({ gray }) => means(gray, phases)),
+    histogram: shared.histogram,
+  };
+}
+
+function addRow({ gray, red, blue, histogram }: Sums, firstCell: number, row: Uint8Array, columns: Int32Array): void {
+  const perCell = columns.length / sides.gray;
+  for (let column = 0; column < columns.length; column++) {
+    const at = 3 * (columns[column] as number);
+    const r = row[at] as number;
+    const b = row[at + 2] as number;
+    const level = r + 2 * (row[at + 1] as number) + b;
+    const cell = firstCell + ((column / perCell) | 0);
+    (gray[cell] as number) += level;
+    (red[cell] as number) += 4 * r - level;
+    (blue[cell] as number) += 4 * b - level;
+    const redBin = colorBinByLevel[((4 * r - level) >> 2) + 256] as number;
+    const blueBin = colorBinByLevel[((4 * b - level) >> 2) + 256] as number;
+    (histogram[(((level * grayBins) >> 10) * colorBins + redBin) * colorBins + blueBin] as number) += 1;
+  }
 }
 
 /** Blank samples would all match each other. */
