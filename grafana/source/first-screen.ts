@@ -76,6 +76,8 @@ export const bottlenecks: Readonly<Record<Bottleneck, string>> = {
   startup: 'Startup',
   trainers: 'Too few trainers',
   recomputation: 'Cache misses',
+  host: 'Host CPU',
+  compute: 'GPU or host CPU',
 };
 const bottleneck = Object.keys(bottlenecks)
   .map((one, i) => `${i} * max(${jobMetric('thaw_coordinator_bottleneck_info', `, resource="${one}"`)})`)
@@ -154,7 +156,8 @@ const answers = [
     {
       title: 'Bottleneck',
       unit: 'none',
-      description: 'The resource that limits the job now. "Trainer time by resource" shows the shares.',
+      description:
+        'The resource that limits the job now. It is the GPU only while that is at least 80% busy. "Trainer time by resource" shows the shares.',
     },
     bottleneck,
     { ...Object.values(bottlenecks) },

@@ -38,7 +38,10 @@ export const resources = ['idle', 'compute', 'bucket', 'decoding', 'cache', 'rec
 export type Resource = (typeof resources)[number];
 export type ResourceSeconds = Readonly<Record<Resource, number>>;
 
-/** What limits a job's speed. */
+/**
+ * What limits a job's speed. `host` is the thread that launches a GPU's kernels. `compute` is either that or the GPU, whose
+ * busy time is unknown.
+ */
 export const bottlenecks = [
   'bucket',
   'decoding',
@@ -51,6 +54,8 @@ export const bottlenecks = [
   'trainers',
   'none',
   'recomputation',
+  'host',
+  'compute',
 ] as const;
 export type Bottleneck = (typeof bottlenecks)[number];
 
@@ -59,6 +64,8 @@ const bottleneckTitles: Readonly<Record<string, string>> = {
   recomputation: 'cache misses',
   gpu: 'GPU',
   cpu: 'CPU',
+  host: 'host CPU',
+  compute: 'GPU or host CPU',
 };
 
 export function bottleneckText(bottleneck: string): string {

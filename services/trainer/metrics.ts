@@ -6,6 +6,7 @@ import { resources } from '@thaw/results/outlook.ts';
 import type { Observation } from '@thaw/training/link/messages.ts';
 import { type BoardField, type ProgressBoard, phases } from '@thaw/training/link/progress-board.ts';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
+import type { GpuClock } from './comms/gpu-clock.ts';
 import type { ResourceLedger } from './comms/resource-ledger.ts';
 import type { GpuMonitor } from './nvml.ts';
 
@@ -268,6 +269,14 @@ export function resourceMetrics(registry: Registry, ledger: Pick<ResourceLedger,
     labelNames: ['resource'],
     read: () => Object.entries(ledger.seconds()).map(([resource, seconds]) => [{ resource }, seconds]),
   });
+}
+
+export function gpuBusyMetric(registry: Registry, clock: GpuClock): void {
+  callbackCounters(registry)(
+    'thaw_trainer_gpu_busy_seconds_total',
+    "Seconds in which a kernel ran on this trainer's GPU, by NVML's samples; absent on a CPU and under MIG.",
+    clock,
+  );
 }
 
 function engineMetrics(registers: Registry[]) {

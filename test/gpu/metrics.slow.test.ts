@@ -18,7 +18,9 @@ describe('GPU metrics', {
 }, () => {
   it('describe the GPU that CUDA_VISIBLE_DEVICES selects', async (context) => {
     const settings = { NULL_GPU_COUNT: '3', CUDA_VISIBLE_DEVICES: '2,0', NULL_GPU_MIB: '8192' };
-    const { memory_used_bytes: used = 0, flops_total: flops = 0, ...others } = await scrape(context, 1, settings);
+    const metrics = await scrape(context, 1, settings);
+    const { memory_used_bytes: used = 0, flops_total: flops = 0, busy_seconds_total: busy = 0, ...others } = metrics;
+    assert.ok(busy > 0);
     assert.deepEqual(others, { memory_total_bytes: 8 * gibibyte, utilization_ratio: 0.3 });
     assert.ok(used > 0 && used < gibibyte, `${used} bytes used`);
     assert.ok(flops > 0, 'the determinism check has run matmuls');

@@ -47,7 +47,7 @@ const progress: FieldsOf<JobProgressStatus> = {
   step: count('Training steps completed across all stages.'),
   percent: count('Percentage of the job that is complete.'),
   now: text('Current activity, such as "copies 40%" or "features 15%".'),
-  bottleneck: text('What limits the speed: bucket, decoding, feature cache, GPU, CPU or exchange.'),
+  bottleneck: text('What limits the speed: bucket, decoding, feature cache, GPU, host CPU, CPU or exchange.'),
   loss: text('Latest training loss.'),
   metrics: texts('Latest metrics, by name.'),
   estimatedRemainingSeconds: count('Estimated remaining time, in seconds.'),

@@ -11,6 +11,8 @@ export interface Heartbeats {
   training(state: JobState): Heartbeat__Output[];
 }
 
+const unknownTimes = { stepSeconds: 0, ownSeconds: 0, exchangeSeconds: 0, samplesPerSecond: 0 };
+
 export function createHeartbeats(): Heartbeats {
   const last = new Map<string, Heartbeat__Output>();
   return {
@@ -18,7 +20,10 @@ export function createHeartbeats(): Heartbeats {
     of: (incarnation) => last.get(incarnation) ?? null,
     training({ generation, members, directive }) {
       const training = directive === null ? members : (generation?.members ?? members);
-      return training.flatMap(({ incarnation }) => last.get(incarnation) ?? []);
+      const beats = training.flatMap(({ incarnation }) => last.get(incarnation) ?? []);
+      const firstStep = directive?.work.kind === 'train' ? directive.work.train.stageFirstStep : 0;
+      // Until its first step of a stage ends, a trainer repeats the times of the stage before.
+      return beats.map((beat) => (beat.step < firstStep ? { ...beat, ...unknownTimes } : beat));
     },
   };
 }

@@ -59,6 +59,18 @@ test('training progress ignores the heartbeats of trainers that are still waitin
   assert.equal(beats.of(incarnationOf(5)), null);
 });
 
+test("a stage's step time is unknown until its first step has ended", () => {
+  const { state } = new JobDriver(aPlan({ replicas: 1 })).gather(1);
+  const work = { kind: 'train', train: { stageFirstStep: 100 } };
+  const inSecondStage = { ...state, directive: { ...state.directive, work } } as never;
+  const beats = createHeartbeats();
+  const stepSecondsAt = (step: number) => {
+    beats.observe(incarnationOf(0), { step, stepSeconds: 0.051 } as Heartbeat__Output);
+    return beats.training(inSecondStage)[0]?.stepSeconds;
+  };
+  assert.deepEqual([99, 100].map(stepSecondsAt), [0, 0.051]);
+});
+
 test('a command is resent only to trainers that have not acknowledged it', () => {
   const { state } = new JobDriver(aPlan({ replicas: 2 })).gather(2);
   const sent: string[] = [];

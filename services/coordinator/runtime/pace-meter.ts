@@ -4,9 +4,9 @@
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { searchStepOf } from '../core/extraction/head-search.ts';
 import { warmupStep } from '../core/progress/forecast.ts';
+import { limitingResource } from '../core/progress/limit.ts';
 import {
   type History,
-  limitingResource,
   meanStepSeconds,
   nextHistory,
   noPace,

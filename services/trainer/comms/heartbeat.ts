@@ -13,9 +13,12 @@ export interface CommsFacts {
   /** The newest directive's revision. */
   readonly revision: number;
   readonly resourceSeconds: ResourceSeconds;
+  /** Null unless it is measured. */
+  readonly gpuBusySeconds?: number | null;
 }
 
-export function heartbeat(board: ProgressBoard, { waitingFor, bucketProblem, revision, resourceSeconds }: CommsFacts) {
+export function heartbeat(board: ProgressBoard, facts: CommsFacts) {
+  const { waitingFor, bucketProblem, revision, resourceSeconds, gpuBusySeconds = null } = facts;
   const [accuracy, deviceCall] = [board.get('accuracy'), board.get('deviceCall')];
   return {
     generation: board.get('generation'),
@@ -43,6 +46,7 @@ export function heartbeat(board: ProgressBoard, { waitingFor, bucketProblem, rev
     usage: {
       revision,
       resourceSeconds,
+      ...(gpuBusySeconds !== null && { gpuBusySeconds }),
       rows: board.get('prepared'),
       computedRows: board.get('computed'),
       unreportedRows: board.get('prepared') - board.get('reported'),

@@ -24,13 +24,14 @@ import { PendingWork } from '@thaw/training/link/pending-work.ts';
 import { presignedSamples } from '@thaw/training/link/presigned-samples.ts';
 import { progressBoard } from '@thaw/training/link/progress-board.ts';
 import { sampleFetcher } from '@thaw/training/link/sample-fetcher.ts';
-import { bucketMetrics, resourceMetrics, trainerMetrics } from '../metrics.ts';
+import { bucketMetrics, gpuBusyMetric, resourceMetrics, trainerMetrics } from '../metrics.ts';
 import { openGpuMonitor } from '../nvml.ts';
 import { killProcess } from '../program/kill-process.ts';
 import { type BlobExchange, openBlobExchange } from './blobs/blob-exchange.ts';
 import { blobObserver, collectiveOptions, exchangeOptions } from './component-options.ts';
 import { exitWatch } from './exit-watch.ts';
 import { featureBucket } from './feature-bucket.ts';
+import { type GpuClock, startGpuClock } from './gpu-clock.ts';
 import { heartbeat, heartbeatMilliseconds, sourceWatch } from './heartbeat.ts';
 import { coordinatorSeconds } from './reconnect-timeouts.ts';
 import { commsRequests, handleRequest } from './requests.ts';
@@ -49,11 +50,15 @@ const log = createLogger({ name: `${options.name}/comms`, file: options.logFile,
 const board = progressBoard(options.board);
 const fence = new Int32Array(options.fence);
 const registry = createRegistry({ trainer: options.name });
-const metrics = trainerMetrics(registry, board, () =>
-  openGpuMonitor((reason) => log.warn({ reason }, 'GPU metrics are unavailable')),
-);
+let gpuClock: GpuClock = () => null;
+const metrics = trainerMetrics(registry, board, () => {
+  const gpu = openGpuMonitor((reason) => log.warn({ reason }, 'GPU metrics are unavailable'));
+  gpuClock = startGpuClock(gpu);
+  return gpu;
+});
 const ledger = resourceLedger(board);
 resourceMetrics(registry, ledger);
+gpuBusyMetric(registry, () => gpuClock());
 const blobs = connectBlobs(options.coordinator, options);
 const bucketDeadline = new RetryDeadline((problem) =>
   problem === null ? log.info('no longer waiting for the bucket') : log.warn({ problem }, 'waiting for the bucket'),
@@ -156,6 +161,7 @@ const heartbeats = setInterval(() => {
     bucketProblem: bucketDeadline.problem,
     revision: Atomics.load(fence, 0),
     resourceSeconds: ledger.seconds(),
+    gpuBusySeconds: gpuClock(),
   };
   if (session.connected()) session.send({ heartbeat: heartbeat(board, facts) });
 }, heartbeatMilliseconds);

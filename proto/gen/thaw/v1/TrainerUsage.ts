@@ -9,6 +9,8 @@ export interface TrainerUsage {
   'unreportedRows'?: (number | string);
   'chunkRows'?: (number | string);
   'computedRows'?: (number | string);
+  'gpuBusySeconds'?: (number | string);
+  '_gpuBusySeconds'?: "gpuBusySeconds";
 }
 
 export interface TrainerUsage__Output {
@@ -18,4 +20,6 @@ export interface TrainerUsage__Output {
   'unreportedRows': (number);
   'chunkRows': (number);
   'computedRows': (number);
+  'gpuBusySeconds'?: (number);
+  '_gpuBusySeconds'?: "gpuBusySeconds";
 }

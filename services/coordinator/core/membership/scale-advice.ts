@@ -3,8 +3,8 @@
 // recommendation never affects the trained weights.
 
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
-import type { Resource } from '@thaw/results/outlook.ts';
 import { fitStep } from '@thaw/schedule/step-time.ts';
+import type { Limit } from '../progress/pace.ts';
 
 export interface ScaleAdvice {
   readonly trainers: number;
@@ -14,7 +14,7 @@ export interface ScaleAdvice {
 }
 
 /** The work that limits throughput: the last two in training steps, the others in feature extraction. */
-type AdviceLimit = 'bucket' | 'decoding' | 'feature cache' | 'frozen layers' | 'computing' | 'exchange';
+type AdviceLimit = 'bucket' | 'decoding' | 'feature cache' | 'host CPU' | 'frozen layers' | 'computing' | 'exchange';
 
 export interface ScalingLimits {
   readonly min: number;
@@ -28,13 +28,14 @@ export interface ScalingLimits {
 /** The rest of a feature extraction on the current trainers, and what limits it. */
 export interface Extraction {
   readonly secondsLeft: number;
-  readonly limit: Resource | null;
+  readonly limit: Limit | null;
 }
 
-const extractionLimits: Readonly<Partial<Record<Resource, AdviceLimit>>> = {
+const extractionLimits: Readonly<Partial<Record<Limit, AdviceLimit>>> = {
   bucket: 'bucket',
   decoding: 'decoding',
   cache: 'feature cache',
+  host: 'host CPU',
 };
 
 /** Recommends a trainer count for feature extraction. Null if no other count is better. */

@@ -38,7 +38,7 @@ export function jobOutlook(state: JobState, forecast: Forecast, observed: Observ
 }
 
 function bottleneckOf({ engine }: JobState, operation: Operation, { limit }: Pace): Bottleneck {
-  const device = engine?.engineClass.device === 'GPU' ? 'gpu' : 'cpu';
+  const device = engine?.engineClass.device === 'GPU' ? 'compute' : 'cpu';
   switch (operation) {
     case 'Searching':
     case 'Preprocessing':

@@ -1,9 +1,12 @@
-// Measures a job's speed and its bottleneck from the heartbeats of the last minute. Times are on each trainer's own
+// Measures a job's speed from the heartbeats of the last minute. Times are on each trainer's own
 // clock, so a delayed heartbeat distorts nothing.
 
 import { sumOf } from '@thaw/common/data/sum.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
-import { type Resource, resources } from '@thaw/results/outlook.ts';
+import type { Resource } from '@thaw/results/outlook.ts';
+
+/** On a GPU whose busy time is measured, `compute` becomes `gpu` or `host`. */
+export type Limit = Resource | 'gpu' | 'host';
 
 /** A value of 0 is not measured yet. */
 export interface Pace {
@@ -14,8 +17,8 @@ export interface Pace {
   readonly stepSeconds: number;
   /** The time since the last step. */
   readonly secondsInStep: number;
-  /** The resource on which the trainer that the others wait for spends the most time. */
-  readonly limit: Resource | null;
+  /** What limits the trainer that the others wait for. */
+  readonly limit: Limit | null;
   /** The expected speedup of the pass with twice the trainers, from 1 to 2. */
   readonly passDoubling: number;
 }
@@ -29,11 +32,12 @@ export const noPace: Pace = {
   passDoubling: 2,
 };
 
-interface Reading extends Pick<Heartbeat__Output, 'step' | 'stepSeconds' | 'generation' | 'phase'> {
+export interface Reading extends Pick<Heartbeat__Output, 'step' | 'stepSeconds' | 'generation' | 'phase'> {
   readonly clock: number;
   readonly rows: number;
   readonly computedRows: number;
   readonly seconds: Readonly<Record<string, number>>;
+  readonly gpuBusySeconds?: number | undefined;
 }
 
 /** One trainer's recent heartbeats within one operation. */
@@ -51,12 +55,13 @@ export function nextHistory(before: History | undefined, beat: Heartbeat__Output
   const { recent, advances } = before ?? { recent: [], advances: [] };
   const { usage, step, stepSeconds, generation, phase, bucketProblem } = beat;
   if (!usage) return { recent, advances };
-  const { rows, computedRows, resourceSeconds: seconds } = usage;
+  const { rows, computedRows, resourceSeconds: seconds, gpuBusySeconds } = usage;
   const reading: Reading = {
     clock: sumOf(Object.values(seconds)),
     rows,
     computedRows,
     seconds,
+    gpuBusySeconds,
     step,
     stepSeconds,
     generation,
@@ -136,21 +141,6 @@ export function secondsInStep(histories: readonly History[]): number {
   return seconds.length === 0 ? 0 : Math.min(...seconds);
 }
 
-/** The others spend a slow trainer's time in the exchange, so only the trainer that waits least for peers counts. */
-export function limitingResource(histories: readonly History[]): Resource | null {
-  const shares = histories.flatMap(({ recent }) => {
-    const [first, last] = [recent[0], recent.at(-1)];
-    if (!first || !last || last.clock <= first.clock) return [];
-    const shareOf = (resource: Resource): number => spent(first, last, resource) / (last.clock - first.clock);
-    return [{ shareOf, waiting: shareOf('exchange') + shareOf('idle'), isLoading: last.phase === 'loading' }];
-  });
-  const [busiest] = shares.sort((a, b) => a.waiting - b.waiting);
-  if (!busiest) return null;
-  // Idle time is a limit only while the trainer loads or compiles the model.
-  const candidates = resources.filter((resource) => resource !== 'idle' || busiest.isLoading);
-  return candidates.reduce((most, one) => (busiest.shareOf(one) > busiest.shareOf(most) ? one : most));
-}
-
-function spent(from: Reading, to: Reading, resource: Resource): number {
+export function spent(from: Reading, to: Reading, resource: Resource): number {
   return (to.seconds[resource] ?? 0) - (from.seconds[resource] ?? 0);
 }
