@@ -202,8 +202,13 @@ export interface PrefixProgram {
    * their floats. Returns [blockSize, boundaryFloats] of each target.
    */
   run(input: Uint8Array): Float32Array[];
-  /** Like StageProgram.startFeatures. */
-  start(input: Uint8Array): () => Float32Array[];
+  /**
+   * Like StageProgram.startFeatures. A program in `tails` continues from the target with the same index, and its outputs
+   * replace that target's, which then never leaves the engine.
+   */
+  start(input: Uint8Array, tails?: readonly (PrefixProgram | undefined)[]): () => Float32Array[];
+  /** Starts as such a tail, on the engine's own tensor. */
+  startOn(rows: object): () => Float32Array[];
   dispose(): void;
 }
 

@@ -16,12 +16,15 @@ import { disposeFolded, foldWeights } from './model/folded-weights.ts';
 import { feedSamples } from './model-input.ts';
 import type { DeviceTrace, Feed } from './tensor-function.ts';
 
+/** Bytes, or the rows of a boundary that another program has computed. */
+type Input = Uint8Array | tf.Tensor;
+
 export function createPrefixProgram(options: PrefixProgramOptions & ProgramParts): PrefixProgram {
   const { graph, from, targets, value } = options;
   const operations = operationsBetween(graph, from, targets);
   const fed = fedWeights(graph);
   const constants = foldWeights(operations, { ...options, changing: fed });
-  const pass = options.compile<Uint8Array>((feed, rowByRow, trace) => {
+  const pass = options.compile<Input>((feed, rowByRow, trace) => {
     const around = withChunkedAttention(trace && rowByRow);
     const run = { value: fedValues(value, fed, feed), mask: null, constants, inference: true, around };
     const outputs = execute(operations, inputsFrom(options, feed, trace), { ...run, compiler: trace?.compiler });
@@ -29,7 +32,20 @@ export function createPrefixProgram(options: PrefixProgramOptions & ProgramParts
   });
   return {
     run: (input) => pass.run(input),
-    start: pass.start,
+    startOn: (rows) => pass.start(rows as tf.Tensor),
+    start(input, tails) {
+      if (!tails) return pass.start(input);
+      const continued = pass.call(input).map((output, index) => {
+        const tail = tails[index];
+        if (!tail) return readLater(output);
+        try {
+          return tail.startOn(output);
+        } finally {
+          output.dispose();
+        }
+      });
+      return () => continued.flatMap((read) => read());
+    },
     dispose() {
       pass.dispose();
       disposeFolded(constants);
@@ -37,14 +53,23 @@ export function createPrefixProgram(options: PrefixProgramOptions & ProgramParts
   };
 }
 
+function readLater(output: tf.Tensor): () => Float32Array[] {
+  return () => {
+    const values = output.dataSync<'float32'>();
+    output.dispose();
+    return [values];
+  };
+}
+
 function inputsFrom(
   { graph, from, blockSize, toInput }: PrefixProgramOptions & ProgramParts,
-  feed: Feed<Uint8Array>,
-  trace: DeviceTrace<Uint8Array> | null,
+  feed: Feed<Input>,
+  trace: DeviceTrace<Input> | null,
 ) {
-  if (!from) return new Map([[graph.input, feedSamples(toInput, (rows) => rows, feed, trace)]]);
-  const rows = feed(({ buffer, byteOffset }) => {
-    const floats = new Float32Array(buffer, byteOffset, blockSize * from.boundaryFloats);
+  if (!from) return new Map([[graph.input, feedSamples(toInput, (rows) => rows as Uint8Array, feed, trace)]]);
+  const rows = feed((input) => {
+    if (!(input instanceof Uint8Array)) return tf.clone(input);
+    const floats = new Float32Array(input.buffer, input.byteOffset, blockSize * from.boundaryFloats);
     return tf.tensor2d(floats, [blockSize, from.boundaryFloats]);
   });
   return splitBoundary(graph, from, rows as tf.Tensor2D);

@@ -165,6 +165,7 @@ function compileGradients(
         constants,
         logitsOf,
         compiler: trace?.compiler,
+        compilesHead: compilesHead(program),
         around: trace && isFused ? withFusedBatchNorm(head, program, { trace, measured, values }) : head,
       };
     };
@@ -199,6 +200,14 @@ function compileGradients(
     const flat = grads.map((gradient) => tf.reshape(gradient, [-1]));
     return [trace ? paddedRows(flat) : tf.concat(flat), ...extraOutputs, ...measured.take()];
   }, frozenMatricesOf(program));
+}
+
+/**
+ * Whether a compiled step includes the head and the loss. The heads and losses of dense prediction and of language models
+ * have many operations that XLA leaves out, and a head on cached features would not repay its compilation.
+ */
+function compilesHead({ suffix, learning, matcher, outputSpec }: Program): boolean {
+  return suffix.some(({ block }) => block !== undefined) && !learning.perToken && !matcher && !outputSpec.grid;
 }
 
 function frozenMatricesOf({ options, suffix }: Program): FrozenMatrices | undefined {

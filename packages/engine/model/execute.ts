@@ -20,7 +20,7 @@ export interface Operation {
   readonly normalization: Layer | null;
   /** Outputs that nothing reads after this operation. */
   readonly lastReads: readonly string[];
-  /** The block that a compiler computes it in; undefined in the head, which always runs op by op. */
+  /** The block that a compiler computes it in; undefined in the head. */
   readonly block: string | undefined;
   /** The adapter that a compiler merges into its base layer, on that layer and on the one that would add the two. */
   readonly merged: Adapter | undefined;
@@ -30,6 +30,8 @@ export interface Operation {
 export interface Compiler {
   /** Starts a compiled block, or a run of layers that are not compiled. */
   begin(isCompiled: boolean): void;
+  /** Starts a compiled scope whose matmuls stay float32. */
+  beginFloat32(): void;
   /** Ends it, and returns the tensor that later layers read instead of its output. */
   end(output: tf.Tensor): tf.Tensor;
   kernels(isTaped: boolean): CompiledKernels;
@@ -50,6 +52,8 @@ export interface RunOptions {
   /** A hook that wraps each layer. `run` computes the layer normally on the given inputs. */
   readonly around?: ((layer: Layer, inputs: readonly tf.Tensor[], run: RunLayer) => tf.Tensor) | undefined;
   readonly compiler?: Compiler | undefined;
+  /** Whether the head begins a scope that stays open, so that the loss and their backward pass are compiled with it. */
+  readonly compilesHead?: boolean;
 }
 
 export type RunLayer = (inputs: readonly tf.Tensor[]) => tf.Tensor;
@@ -118,7 +122,11 @@ function runAll(operations: readonly Operation[], inputs: ReadonlyMap<string, tf
   const { compiler } = options;
   for (const [index, operation] of operations.entries()) {
     const { layer, normalization, block } = operation;
-    if (index === 0 || operations[index - 1]?.block !== block) compiler?.begin(block !== undefined);
+    const isCompiledHead = options.compilesHead && layer.path.startsWith('head/');
+    if (index === 0 || operations[index - 1]?.block !== block) {
+      if (isCompiledHead) compiler?.beginFloat32();
+      else compiler?.begin(block !== undefined);
+    }
     const layerInputs = layer.inputs.map((path) => {
       const input = outputs.get(path);
       invariant(input !== undefined, `${layer.path} is run before its input ${path}`);
@@ -130,7 +138,7 @@ function runAll(operations: readonly Operation[], inputs: ReadonlyMap<string, tf
     const output = options.inference ? tf.tidy(compute) : compute();
     // A linear activation returns its input, which is disposed below, so the output must be cloned.
     const retained = options.inference && layerInputs.includes(output) ? tf.clone(output) : output;
-    const endsBlock = compiler && operations[index + 1]?.block !== block;
+    const endsBlock = compiler && !isCompiledHead && operations[index + 1]?.block !== block;
     outputs.set(normalization?.path ?? layer.path, endsBlock ? compiler.end(retained) : retained);
     if (!options.inference) continue;
     for (const path of operation.lastReads) outputs.get(path)?.dispose();

@@ -58,6 +58,24 @@ export async function describeGpu(
   ].join(', ');
 }
 
+/** CU_CTX_SCHED_BLOCKING_SYNC. */
+const blockingSync = 4;
+
+/**
+ * Makes a thread sleep while it waits for the GPU, instead of taking a core from the decoders. Call it before TensorFlow
+ * starts, which activates the context before it would set this flag. TensorFlow reports a missing driver or GPU.
+ */
+export function requestBlockingSync(load: LoadFunctions): void {
+  let cuda: ReturnType<LoadFunctions>;
+  try {
+    cuda = load('libcuda.so.1');
+  } catch {
+    return;
+  }
+  if (cuda('int cuInit(unsigned int flags)')(0) === 0)
+    cuda('int cuDevicePrimaryCtxSetFlags_v2(int device, unsigned int flags)')(0, blockingSync);
+}
+
 /** TensorFlow's allocator leaves up to this much to NVIDIA's libraries (MinSystemMemory in its gpu_device.cc). */
 const systemBytesMax = 1800 * 2 ** 20;
 

@@ -177,7 +177,8 @@ const kernels: Readonly<Record<string, tf.KernelFunc>> = {
   }),
   PadV2: kernel<tf.PadV2Inputs, tf.PadV2Attrs>(({ inputs: { x }, attrs: { paddings, constantValue }, run }) => {
     const pairs = { shape: [paddings.length, 2], values: Int32Array.from(paddings.flat()) };
-    return run('PadV2', [x, pairs, number(constantValue)]);
+    // PadV2 reads its value on the host. In a compiled model, it would wait for the GPU to download that constant.
+    return constantValue === 0 ? run('Pad', [x, pairs]) : run('PadV2', [x, pairs, number(constantValue)]);
   }),
 
   Conv2D: kernel<tf.Conv2DInputs, tf.Conv2DAttrs>(({ inputs: { x, filter }, attrs, run }) =>

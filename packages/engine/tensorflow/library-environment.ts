@@ -66,7 +66,7 @@ function gpuVariables(env: NodeJS.ProcessEnv, { products, compilerFolder }: Libr
     // Autotuning would skip the algorithms whose workspace does not fit, so results would depend on free memory.
     TF_CUDNN_USE_AUTOTUNE: '0',
     XLA_FLAGS: xlaFlags.join(' '),
-    // A thread that waits for the GPU would otherwise spin, and take a core from the decoders.
+    // TensorFlow logs an error unless this matches the flag of requestBlockingSync().
     TF_CUDA_PLATFORM_GPU_DEVICE_SCHEDULE: 'blocking_sync',
     // Without this, the first process reserves nearly all GPU memory.
     TF_FORCE_GPU_ALLOW_GROWTH: 'true',

@@ -16,7 +16,7 @@ import { runtimeVersions } from '../runtime-versions.ts';
 import { TensorflowBackend } from './backend.ts';
 import { cpuFeatures } from './cpu-features.ts';
 import { cudaCompilerFolder, cudaLibraryFiles, isCudaBuild, loadCudaLibraries } from './cuda-libraries.ts';
-import { describeGpu, gpuMemoryReader } from './describe-gpu.ts';
+import { describeGpu, gpuMemoryReader, requestBlockingSync } from './describe-gpu.ts';
 import { hasGpu } from './graph.ts';
 import { registerKernels } from './kernels.ts';
 import { type Library, loadLibrary, loadWithKoffi, requireSuccess } from './library.ts';
@@ -49,6 +49,7 @@ export async function loadTensorflow(options: EngineOptions): Promise<EngineClas
   setEnvironment(process.env, { ...options, compilerFolder: cudaCompilerFolder(tensorflowLibrary()) });
   const library = openLibrary(gpus);
   if (gpus === 0) disableSpinning(library);
+  else requestBlockingSync(loadWithKoffi);
   const isOnGpu = gpus > 0 && hasGpu(library);
   if (gpus > 0 && !isOnGpu) throw await noGpu(gpus);
   // tfjs-core registers no gradients by itself; importing tfjs-layers does.

@@ -21,6 +21,7 @@ export function compilerOf(
   };
   return {
     begin: (isCompiled) => tape.beginScope(isCompiled),
+    beginFloat32: () => tape.beginScope(true, true),
     end(output) {
       const { isCompiling } = tape;
       const gradFunc = (dy: tf.Tensor): tf.Tensor => cross(dy, isCompiling);

@@ -58,7 +58,7 @@ describe('a compiled transformer', { skip: await skipWithoutEngine() }, () => {
     const model = await aModel('bfloat16');
     const names = (one: EngineModel) => regionsIn(context, one, () => gradientOf(one)).map(({ name }) => name);
     const [whole, short] = [names(model), names(model.onGraph(withoutRepeatedBlocks(graph, () => null)))];
-    assert.deepEqual([whole.length, short.length, new Set(whole)], [12, 6, new Set(short)]);
+    assert.deepEqual([whole.length, short.length, new Set(whole)], [13, 7, new Set(short)]);
   });
 
   it("saves no activation in float32 except a block's output", async (context) => {

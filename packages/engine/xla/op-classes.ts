@@ -20,7 +20,7 @@ const typesByClass: Readonly<Record<OpClass, readonly string[]>> = {
     ...['Elu', 'EluGrad', 'LeakyRelu', 'Relu', 'Relu6', 'Sigmoid', 'Softmax', 'Softplus', 'Tanh'],
     ...['Add', 'AddN', 'AddV2', 'Sub', 'Mul', 'RealDiv', 'Pow', 'Maximum', 'Minimum'],
     ...['Equal', 'Greater', 'GreaterEqual', 'Less', 'LessEqual', 'LogicalAnd', 'Select', 'SelectV2'],
-    ...['Reshape', 'Transpose', 'ReverseV2', 'Slice', 'SplitV', 'ConcatV2', 'PadV2', 'GatherV2'],
+    ...['Reshape', 'Transpose', 'ReverseV2', 'Slice', 'SplitV', 'ConcatV2', 'Pad', 'PadV2', 'GatherV2'],
     ...['Fill', 'OneHot', 'OnesLike', 'ZerosLike'],
   ],
   reduction: ['Sum', 'Mean', 'Max', 'ArgMax'],

@@ -23,7 +23,7 @@ export interface Instruction {
   readonly type: string;
   readonly inputs: readonly (Value | readonly Value[])[];
   readonly outputs: readonly Value[];
-  /** The number of the block's forward or backward pass that it belongs to; null outside the backbone. */
+  /** The number of the block's forward or backward pass that it belongs to; null if it runs op by op. */
   readonly scope: number | null;
   /** With the type and the inputs, this determines the outputs. */
   readonly parameters: unknown;
@@ -49,6 +49,7 @@ export class Tape implements NodeBuilder {
   readonly #rounded = new Map<Value, Node>();
   #scope: number | null = null;
   #scopes = 0;
+  #isFloat32Scope = false;
 
   constructor(scratch: GraphBuilder, isMixed: boolean) {
     this.#scratch = scratch;
@@ -60,8 +61,9 @@ export class Tape implements NodeBuilder {
   }
 
   /** Ends the current scope. The next instructions form a compiled scope, or run op by op. */
-  beginScope(isCompiled: boolean): void {
+  beginScope(isCompiled: boolean, isFloat32 = false): void {
     this.#scope = isCompiled ? this.#scopes++ : null;
+    this.#isFloat32Scope = isFloat32;
   }
 
   valueAt({ oper, index }: Node): Value {
@@ -84,7 +86,8 @@ export class Tape implements NodeBuilder {
   operation(type: string, inputs: readonly NodeInput[], attributes: Attributes = {}, outputs = 1): Node[] {
     const record = (operands: readonly NodeInput[]): Node[] =>
       this.#record(type, operands, attributes, (graph, nodes) => graph.operation(type, nodes, attributes, outputs));
-    if (!(this.isMixed && this.isCompiling && usesBfloat16(type, inputs.flat()))) return record(inputs);
+    const isMixed = this.isMixed && this.isCompiling && !this.#isFloat32Scope;
+    if (!(isMixed && usesBfloat16(type, inputs.flat()))) return record(inputs);
     const operands = inputs.flat().map((node) => (node.dtype === 'float32' ? this.rounded(node) : node));
     return record(operands).map((node) => this.#cast(node, 'float32'));
   }

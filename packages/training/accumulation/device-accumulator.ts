@@ -28,16 +28,17 @@ export interface AccumulatorParts {
 /** The kernels that the steps of a stage share. */
 export function accumulatorKernels({ device, layout }: DeviceMatrix, options: StepOptions) {
   const { elementMax, unit } = shardScale(options);
-  const measuring = fusedKernel(device, 'shard_norm', (ops, totals, entries, gradient) => [
-    withSquares(ops, totals, { tensors: layout.entries.length, entries, gradient, penalties: null }),
-  ]);
-  const adding = fusedKernel(device, 'shard_sum', (ops, totals, gradient, sum) => {
+  // The totals only detect NaN and infinity.
+  const adding = fusedKernel(device, 'shard_sum', (ops, totals, entries, gradient, sum) => {
     const scaled = ops.mul(ops.minimum(ops.maximum(gradient, -elementMax), elementMax), unit);
     const integers = ops.cast(ops.op('Rint', [scaled]), 'int32');
-    return [totals, ops.bitcast(ops.add(integers, ops.bitcast(sum, 'int32')), 'float32')];
+    return [
+      withSquares(ops, totals, { tensors: layout.entries.length, entries, gradient, penalties: null }),
+      ops.bitcast(ops.add(integers, ops.bitcast(sum, 'int32')), 'float32'),
+    ];
   });
   const zeros = deviceKernel(device, 'zeros', (ops, like) => [ops.op('ZerosLike', [like])]);
-  return { measuring, adding, zeros, dispose: () => disposeAll([measuring, adding, zeros]) };
+  return { adding, zeros, dispose: () => disposeAll([adding, zeros]) };
 }
 
 export type AccumulatorKernels = ReturnType<typeof accumulatorKernels>;
@@ -85,9 +86,9 @@ function beginStep(options: StepOptions, parts: AccumulatorParts): AccumulatedSt
       const computed = uploaded.batch.gradients();
       uploaded.dispose();
       const gradient = matrix.chunksOf(computed.gradient);
-      const totals = matrix.pass({ kernel: kernels.measuring, constants: [], read: [matrix.entries, gradient] });
-      const added = matrix.pass({ kernel: kernels.adding, totals, constants: [], read: [gradient], replaced: sum });
-      disposeAll([added, ...gradient]);
+      const read = [matrix.entries, gradient];
+      const totals = matrix.pass({ kernel: kernels.adding, constants: [], read, replaced: sum });
+      disposeAll(gradient);
       const downloaded = download(uploaded, computed, totals);
       // collect() reports a failure.
       downloaded.catch(() => undefined);
