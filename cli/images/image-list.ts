@@ -26,6 +26,7 @@ const imageOfProgram: Readonly<Record<ProgramName, ImageName | 'both'>> = {
   trainer: 'thaw-trainer',
   comms: 'thaw-trainer',
   loading: 'both',
+  probes: 'thaw-trainer',
   trial: 'thaw-trainer',
   // Preprocessing pods need no engine, so they start from the small image.
   preprocessor: 'thaw',

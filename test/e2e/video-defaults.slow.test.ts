@@ -81,13 +81,14 @@ it('a LoRA stage without a gain caches only copies, and leaves the model of the 
     [3, { toEpoch: staged.stages[0]?.best.epoch }, 48],
   );
   // The search has stored its 40 clips at both depths, and the same clips have copies. All but the test clips have fingerprints.
-  // All clips have pooled features.
-  assert.equal(await cachedRows(), 48 + 40 + 40 + 40 + 48);
+  // All clips have pooled features, and both depths have scores.
+  assert.equal(await cachedRows(), 48 + 40 + 40 + 40 + 48 + 2);
   const shorter = await run('shorter', 'output.metric=accuracy', 'epochs=2');
   assert.deepEqual(
     [shorter.stepsReused, shorter.stages[1]?.epochs, shorter.head, shorter.weightsDigest],
     [staged.stages[0]?.steps, 2, staged.head, staged.weightsDigest],
   );
+  assert.equal(await cachedRows(), 48 + 40 + 40 + 40 + 48 + 2);
   // A head-only job reads the originals, so it shares only the features of the test set.
   const probe = await run('probe', 'train.schedule={preset: linear-probe}');
   assert.equal(probe.featureCache?.computed, 40);

@@ -8,6 +8,7 @@ export const programSources = {
   trainer: '@thaw/trainer/main.ts',
   comms: '@thaw/trainer/comms/worker.ts',
   loading: '@thaw/training/data/loading-thread.ts',
+  probes: '@thaw/tasks/probes/probe-thread.ts',
   trial: '@thaw/trainer/compile-check/main.ts',
   preprocessor: '@thaw/trainer/preprocessor/main.ts',
   inference: '@thaw/inference/process/main.ts',

@@ -2,6 +2,7 @@
 // before it and loads the one after it.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import { freeBytes } from '@thaw/common/system/free-bytes.ts';
 import { atPositions } from './block-positions.ts';
 import { addComputed } from './feature-counts.ts';
 import type { FeatureSourceOptions, Route } from './feature-options.ts';
@@ -15,7 +16,7 @@ export interface LoadedBlock extends InputBlock {
 }
 
 export interface BlockRunner {
-  /** On a GPU, the block's rows are kept only during the next call. */
+  /** Frees the block's input. On a GPU, the block's rows are kept only during the next call. */
   run(route: Route, block: LoadedBlock): void;
   /** Waits for the running block, so that a wait for input that follows is time in which the GPU is idle. */
   synchronize(): void;
@@ -34,6 +35,8 @@ type RunnerOptions = Pick<
 interface Started {
   readonly route: Route;
   readonly block: LoadedBlock;
+  /** The block's input, with each sample at its position. */
+  readonly input: Uint8Array;
   readonly read: ReturnType<Route['start']>;
 }
 
@@ -45,9 +48,11 @@ export function blockRunner(options: RunnerOptions, keep: (entries: readonly Ent
   /** Waits for the running block, and returns the host's remaining work on it. */
   const download = (): (() => void) => {
     if (!running) return () => undefined;
-    const { route, block, read } = running;
+    const { route, block, input, read } = running;
     running = null;
     const [boundary, ...intermediate] = read();
+    // V8 stops the thread for a full garbage collection after every 64 MB of buffers.
+    for (const bytes of new Set([input, block.input])) freeBytes(bytes as Uint8Array<ArrayBuffer>);
     return () => {
       for (const [i, rows] of intermediate.entries()) {
         const passed = route.passes[i] as Level;
@@ -64,7 +69,7 @@ export function blockRunner(options: RunnerOptions, keep: (entries: readonly Ent
     const input = atPositions(block.refs, block.input, options);
     const keepPrevious = download();
     try {
-      running = { route, block, read: route.start(input) };
+      running = { route, block, input, read: route.start(input) };
     } finally {
       keepPrevious();
     }

@@ -1,7 +1,6 @@
 // The frozen features of a head search. Each depth is cached at the level of its own model, so the first stage finds the
 // chosen depth's rows. One forward pass through the whole backbone fills the levels of all depths.
 
-import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { EngineModel, PrefixPass, PrefixProgram } from '@thaw/engine/engine.ts';
 import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { upToEmbedding, wholePrefix } from '@thaw/graph/embedding-output.ts';
@@ -68,10 +67,7 @@ function routeThrough(deepest: Depth, shallower: readonly Depth[], blockSize: nu
   return {
     from: null,
     passes: shallower.map(({ level }) => level),
-    start(input) {
-      const read = backbone().start(input);
-      return () => read().flatMap((rows, i) => tails[i - 1]?.program().run(viewBytes(rows)) ?? [rows]);
-    },
+    start: (input) => backbone().start(input, [undefined, ...tails.map(({ program }) => program())]),
   };
 }
 
