@@ -32,6 +32,8 @@ const otherUpdates: Readonly<Record<string, number>> = {
   'f0e2283d-local-steps': 1e-2,
   // The gradients of this run were one step late, and it continues with synchronous steps.
   'de4aafc5a-video-shards': 3e-2,
+  // The compact copies of this run had enlarged frames, and it continues with copies of the videos' own size.
+  '6aa719811-video-shards': 1e-2,
 };
 
 const skip = await skipWithoutEngine();

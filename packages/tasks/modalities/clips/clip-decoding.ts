@@ -20,7 +20,7 @@ import { clipsPerCore, tinyVideoBytesMax } from '../loader-layout.ts';
 import type { Content } from '../modality.ts';
 import { contentKey, lengthOf, withReader } from '../read-content.ts';
 import { type BatchedSpan, type ClipPixels, decodeClipBatch, nextClipBatch } from './decode-batch.ts';
-import { findMoovBox, framePixels, trackSeconds } from './mp4-index.ts';
+import { findMoovBox, frameSides, trackSeconds } from './mp4-index.ts';
 import { TimelineCache } from './timeline-cache.ts';
 import { isStreamRecording, scannedSeconds, statedSeconds } from './video-duration.ts';
 
@@ -31,6 +31,8 @@ export interface OpenVideo {
   /** Whether it is a short MP4 file with small frames. `video` then has its bytes. */
   readonly isTiny: boolean;
 }
+
+type FrameSize = NonNullable<VideoHeader['frameSize']>;
 
 export class ClipDecoding {
   readonly shells: DecodingShells;
@@ -65,7 +67,25 @@ export class ClipDecoding {
     return (await this.#header(video)).aspectRatio ?? 1;
   }
 
-  /** The same for videoSeconds(). */
+  /** Returns the pixels of one second's frames, or undefined if the header lacks them. Never throws. */
+  async pixelRate(video: Content): Promise<number | undefined> {
+    const { frameSize, framesPerSecond } = (await this.#header(video).catch(() => null)) ?? {};
+    return frameSize && framesPerSecond && frameSize.width * frameSize.height * framesPerSecond;
+  }
+
+  /** Limits each side of `size` to that of the video's frames, rounded up to an even number. */
+  async limitedToFrames(video: Content, size: FrameSize): Promise<FrameSize> {
+    // An MP4 index needs no ffmpeg run, but does not show the rotation.
+    const sides = await fromIndex(video, frameSides);
+    if (sides && Math.min(...sides) >= Math.max(size.width, size.height)) return size;
+    const isSquare = sides && sides[0] === sides[1];
+    const { width, height } = isSquare
+      ? { width: sides[0], height: sides[1] }
+      : ((await this.#header(video)).frameSize ?? size);
+    return { height: Math.min(size.height, height + (height % 2)), width: Math.min(size.width, width + (width % 2)) };
+  }
+
+  /** Like videoSeconds(), for results that must not depend on a transient error. */
   async requireVideoSeconds(video: Content): Promise<FileSeconds> {
     return (await indexedSeconds(video)) ?? this.#measure(video);
   }
@@ -109,14 +129,18 @@ const tinyPixelsMax = 160 * 160;
 async function readIfTiny(video: Content, bytes: number): Promise<Uint8Array | null> {
   const whole = video instanceof Uint8Array ? video : await withReader(video, (read) => read(0, bytes));
   const movie = await withReader(whole, findMoovBox);
-  const pixels = movie && framePixels(movie);
-  return pixels && pixels <= tinyPixelsMax ? whole : null;
+  const [width = 0, height = 0] = (movie && frameSides(movie)) ?? [];
+  return width * height > 0 && width * height <= tinyPixelsMax ? whole : null;
 }
 
 function indexedSeconds(video: Content): Promise<number | null> {
+  return fromIndex(video, trackSeconds);
+}
+
+function fromIndex<T>(video: Content, read: (movie: Buffer) => T | null): Promise<T | null> {
   return (
     withReader(video, findMoovBox)
-      .then((movie) => movie && trackSeconds(movie))
+      .then((movie) => movie && read(movie))
       // Any other format fails to parse.
       .catch(() => null)
   );

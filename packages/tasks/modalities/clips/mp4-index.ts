@@ -114,13 +114,13 @@ export function trackSeconds(movie: Buffer): number | null {
   return seconds > 0 && Number.isFinite(seconds) ? seconds : null;
 }
 
-/** Returns the pixels per frame that the index states, or null unless the file has exactly one video. */
-export function framePixels(movie: Buffer): number | null {
+/** Returns the frame's sides that the index states, before any rotation, or null unless the file has exactly one video. */
+export function frameSides(movie: Buffer): [width: number, height: number] | null {
   const track = onlyVideo(movie);
   if (!track) return null;
   const descriptions = boxIn(track, 'mdia', 'minf', 'stbl', 'stsd').subarray(8);
   const size = boxAt(descriptions, 0, descriptions.length).start + frameSizeStart;
-  return descriptions.readUInt16BE(size) * descriptions.readUInt16BE(size + 2);
+  return [descriptions.readUInt16BE(size), descriptions.readUInt16BE(size + 2)];
 }
 
 /** Reads the time scale of an `mvhd` or `mdhd` box. */

@@ -68,6 +68,9 @@ export interface VideoHeader {
   readonly videoStreams: number;
   /** Width / height of the first video stream as a player shows it; absent if the header has no frame size. */
   readonly aspectRatio?: number;
+  /** The size of its decoded frames, after any rotation. */
+  readonly frameSize?: { readonly width: number; readonly height: number };
+  readonly framesPerSecond?: number;
 }
 
 /** Parses the header of a run's first input. Throws BadSample if there is no video stream. */
@@ -78,20 +81,26 @@ export function headerOf(stderr: string): VideoHeader {
   const [, hours, minutes, seconds] = /^\[info\] +Duration: (\d+):(\d+):([\d.]+)/m.exec(stderr) ?? [];
   const [, start = 0] = /^\[info\] +Duration: [^,]*, start: (-?[\d.]+)/m.exec(stderr) ?? [];
   const duration = hours === undefined ? null : Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds);
-  const aspectRatio = displayAspectRatio(stderr);
-  return { format, seconds: duration, start: Number(start), videoStreams, ...(aspectRatio > 0 && { aspectRatio }) };
+  return { format, seconds: duration, start: Number(start), videoStreams, ...frameFormatOf(stderr) };
 }
 
-/** Applies the pixel aspect ratio and the rotation to the first video stream's size. Returns NaN if it has no size. */
-function displayAspectRatio(stderr: string): number {
+/** Applies the pixel aspect ratio and the rotation to the first video stream's size. */
+function frameFormatOf(stderr: string): Pick<VideoHeader, 'aspectRatio' | 'frameSize' | 'framesPerSecond'> {
   const [stream = ''] = videoStreamsOf(stderr);
-  // The container's ratio follows the codec's, and overrides it.
-  const stated = [...stream.matchAll(/\bDAR ([1-9]\d*):([1-9]\d*)/g)].at(-1);
-  const [, width, height] = stated ?? /, ([1-9]\d*)x([1-9]\d*)/.exec(stream) ?? [];
   const [details = ''] = stderr.slice(stderr.indexOf(stream) + stream.length).split(/^\[info\] +Stream /m, 1);
   const [, degrees = 0] = /: rotation of (-?[\d.]+) degrees/.exec(details) ?? [];
   const isSideways = Math.abs(Math.round(Number(degrees))) % 180 === 90;
-  return isSideways ? Number(height) / Number(width) : Number(width) / Number(height);
+  const upright = ([, across, down]: RegExpMatchArray) =>
+    isSideways ? { width: Number(down), height: Number(across) } : { width: Number(across), height: Number(down) };
+  const coded = /, ([1-9]\d*)x([1-9]\d*)/.exec(stream);
+  // The container's ratio follows the codec's, and overrides it.
+  const shown = [...stream.matchAll(/\bDAR ([1-9]\d*):([1-9]\d*)/g)].at(-1) ?? coded;
+  const [, rate] = /, ([\d.]+) (?:fps|tbr)/.exec(stream) ?? [];
+  return {
+    ...(shown && { aspectRatio: upright(shown).width / upright(shown).height }),
+    ...(coded && { frameSize: upright(coded) }),
+    ...(rate && { framesPerSecond: Number(rate) }),
+  };
 }
 
 /** Splits a log into the descriptions of its inputs. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { viewStream } from '@thaw/common/data/epoch-order.ts';
@@ -100,6 +100,16 @@ test('a copy and its views have the same bytes in a batch, alone, and without SI
     return run.call(this, ['-cpuflags', '0', ...options.map((one) => one.replace('cpu-independent', 'asm=0:$&'))]);
   });
   assert.deepEqual(await digests(), batched);
+});
+
+test('the frames of a small video are not enlarged for its copy', async () => {
+  const { reader, copies, copyOf } = aReader({ height: 448, width: 448 });
+  const copy = Buffer.from(await copyOf(plain));
+  const stream = path.join(folder, 'copy.h264');
+  await writeFile(stream, copy.subarray(copy.indexOf('\n') + 1));
+  await ffmpeg(['-i', stream, '-frames:v', '1', path.join(folder, 'frame.pgm')]);
+  assert.match(await readFile(path.join(folder, 'frame.pgm'), 'latin1'), /^P5\n192 108\n/);
+  assertClose(await copies.read(copy, null), await reader.read(plain, null));
 });
 
 test('noise fits in a copy at any size', async () => {

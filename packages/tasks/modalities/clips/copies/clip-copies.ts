@@ -35,13 +35,15 @@ async function makeCopy({ bytes, timeRange }: Sample, format: CopyFormat, recipe
   const end = format.hasShifts ? (timeRange?.end ?? (await clipDecoding.requireVideoSeconds(video))) : null;
   // Squashing does not depend on the aspect ratio, which takes an ffmpeg run to find.
   const aspectRatio = format.resize === 'squash' ? 1 : await clipDecoding.requireAspectRatio(video);
+  // Enlarged frames would only take longer to encode and decode.
+  const size = await clipDecoding.limitedToFrames(video, storedSize(format, aspectRatio));
   const start = timeRange?.start ?? 0;
 
   /** Without `shiftedUntil`, there is only the middle view. */
   const decode = async (range: ClipTimeRange = {}, shiftedUntil?: number) => {
     const { sampling, grid } =
       shiftedUntil === undefined ? middleFrames(format.clip) : shiftedFrames(format.clip, shiftedUntil - start);
-    const stored = { ...storedSize(format, aspectRatio), ...sampling, resize: 'squash', yuv: recipe.yuv } as const;
+    const stored = { ...size, ...sampling, resize: 'squash', yuv: recipe.yuv } as const;
     return { ...(await decodeFrames(video, range, stored)), grid, stored };
   };
   const decodeShifted = async (statedEnd: number) => {

@@ -19,7 +19,7 @@ export interface CopyRecipe {
 }
 
 export const defaultCopyRecipe: CopyRecipe = {
-  name: 'copies 2',
+  name: 'copies 3',
   // The scaler converts to RGB from this layout, so a view needs no further resampling.
   yuv: { format: 'yuv422p', chromaLocation: 'center' },
   // A backbone's features react to faint texture in flat areas, which the preset would discard first.
