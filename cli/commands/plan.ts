@@ -25,6 +25,7 @@ import { measureDecoding } from '@thaw/plan/measure-decoding.ts';
 import type { PlanSummary, StageSummary } from '@thaw/plan/plan-summary.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { unfreezingCost, unfreezingText } from '@thaw/plan/unfreezing-cost.ts';
+import { gpuProfiles } from '@thaw/schedule/cost-constants.ts';
 import type { MeasuredTimes } from '@thaw/schedule/scale-estimate.ts';
 import { defaultTopology } from '@thaw/schedule/step-time.ts';
 import { testViewsText } from '@thaw/tasks/modalities/test-views.ts';
@@ -63,6 +64,7 @@ interface PlanOptions extends FieldOptions {
   readonly linkSpeed: number;
   readonly trainersPerNode: number;
   readonly coresPerTrainer?: number;
+  readonly gpuModel?: string;
   readonly insecurePlaintext: boolean;
   readonly folds?: number;
   readonly measure: boolean;
@@ -85,6 +87,12 @@ export function planCommand(world: World): Command {
       '--cores-per-trainer <n>',
       `CPU cores for each trainer (default: this machine's cores per GPU, or ${defaultTopology.coresPerTrainer})`,
       positiveInteger,
+    )
+    .addOption(
+      new Option(
+        '--gpu-model <model>',
+        "the GPU whose speed to assume (default: this machine's, or else a100)",
+      ).choices(Object.keys(gpuProfiles)),
     )
     .option('--insecure-plaintext', 'assume connections between nodes without TLS', false)
     .option('--folds <n>', 'plan a cross-validation with this many folds', positiveInteger)
@@ -141,12 +149,16 @@ interface PlanInputs {
   readonly env: NodeJS.ProcessEnv;
 }
 
-function planOf(prepared: PreparedJob, { options, times, env }: PlanInputs): { json: object; text: string } {
-  const hasGpus = prepared.job.trainers.gpus > 0;
+function planOf(given: PreparedJob, { options, times, env }: PlanInputs): { json: object; text: string } {
+  const hasGpus = given.job.trainers.gpus > 0;
   const gpus = hasGpus ? availableGpus(env) : [];
+  const model = options.gpuModel ?? gpus[0]?.name.toLowerCase() ?? '';
+  const [, gpuProfile] = Object.entries(gpuProfiles).find(([name]) => model.includes(name)) ?? [];
+  const prepared = { ...given, gpuProfile };
   const { linkSpeed: linkBitsPerSecond, trainersPerNode, coresPerTrainer, insecurePlaintext } = options;
   const hardware = {
     ...gpuHardware(gpus, { linkBitsPerSecond, trainersPerNode, coresPerTrainer, hasTls: !insecurePlaintext }),
+    ...(options.gpuModel && { gpu: gpuProfile }),
     slowdowns: hasGpus && times ? slowdownsOf(prepared, times.stages) : undefined,
   };
   const { gpu, topology } = hardware;

@@ -105,9 +105,7 @@ function isStreamed({ input }: GpuStageTime): boolean {
 function assumptionsText({ referenceGpu }: GpuScaling, topology: Topology): string {
   const { linkBitsPerSecond, trainersPerNode, coresPerTrainer, hasTls } = topology;
   const speed =
-    referenceGpu === null
-      ? 'estimated times at the measured speed'
-      : `times are lower bounds, at the peak rates of an ${referenceGpu}`;
+    referenceGpu === null ? 'estimated times at the measured speed' : `estimated times on an ${referenceGpu}`;
   const cores = `${shortText(coresPerTrainer)} CPU ${coresPerTrainer === 1 ? 'core' : 'cores'} per GPU`;
   const network = `${plural(trainersPerNode, 'GPU')} and ${linkSpeedText(linkBitsPerSecond)}`;
   return `${speed}, with ${cores}; each node has ${network}, ${hasTls ? 'with' : 'without'} TLS`;

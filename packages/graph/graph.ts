@@ -22,6 +22,8 @@ export interface Graph {
   readonly targets?: string;
   /** The LoRA adapters, if any. */
   readonly adapters?: readonly Adapter[];
+  /** Samples per inference batch, if a GPU runs larger ones than the default (block-size.ts). Exports omit it. */
+  readonly blockSize?: number;
 }
 
 /** A LoRA adapter (Hu et al., 2021): y = W x + scale * B A x, where A and B have a low rank. */

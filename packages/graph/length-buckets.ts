@@ -35,16 +35,21 @@ export function bucketOf(graph: Graph, length: number): Bucket {
   const bucket = known.get(length) ?? {
     length,
     graph: withSequenceLength(graph, length) as Graph,
-    blockSize: textsPerBlock(length),
+    blockSize: textsPerBlock(length, graph),
   };
   knownBuckets.set(graph, known.set(length, bucket));
   return bucket;
 }
 
+/** A GPU's block of short texts has at most this many, because each bucket ends with a padded one. */
+const gpuTextsMax = 256;
+
 /** The block's tokens are a multiple of the SIMD width, as with blockSizeOf(). */
-function textsPerBlock(length: number): number {
+function textsPerBlock(length: number, graph: Graph): number {
   const multiple = length % 8 === 0 ? 2 : 4;
-  return multiple * Math.ceil(blockTokens / length / multiple);
+  const [fullLength = 0] = inputShapeOf(graph);
+  const gpuTokens = Math.min((graph.blockSize ?? 0) * fullLength, gpuTextsMax * length);
+  return multiple * Math.ceil(Math.max(blockTokens, gpuTokens) / length / multiple);
 }
 
 /** Returns a partition of the full-length model for a bucket's model. */

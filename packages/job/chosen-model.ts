@@ -31,7 +31,8 @@ export function chosenModel({ job, graph }: JobModel, { cut, pooling }: HeadCand
   const shortened = cut === job.model.cut ? whole : withBlocksUpTo(whole, cut);
   invariant(shortened !== null, `${cut} is the output of a block`);
   const headed = replaceHead(shortened, { cut: headInput(shortened), head, inputShape: inputShapeOf(graph) });
-  const base = withDropout(headed, job.model.dropout ?? {});
+  const { blockSize } = graph;
+  const base = { ...withDropout(headed, job.model.dropout ?? {}), ...(blockSize && { blockSize }) };
   return {
     job: { ...job, model: { ...job.model, cut, head } },
     graph: graph.adapters ? withAdapters(base, graph.adapters) : base,

@@ -91,7 +91,10 @@ function withSources(stored: ResolvedJob, { model, data, retention, repeat }: Jo
 function requireCorrectable({ stored, before, now }: EditedRun, fresh: ResolvedJob | null): void {
   const resolved = fresh && withoutCorrections(fresh, stored);
   if (resolved && differences(decisiveFields(stored), decisiveFields(resolved)).length === 0) return;
-  for (const edit of differences(uncorrectable(before), uncorrectable(now))) {
+  // A GPU can run the micro-batches of a CPU job, whereas its own may not fit in a CPU trainer's memory.
+  const moved =
+    now.trainers.gpus > 0 ? { ...before, trainers: { ...before.trainers, gpus: now.trainers.gpus } } : before;
+  for (const edit of differences(uncorrectable(moved), uncorrectable(now))) {
     const [was, is] = [stored, resolved].map((job) => valueAt(job, edit.path.split('.')));
     const isSame = was !== undefined && differences(was, is).length === 0;
     if (!isSame) throw jobChanged({ path: edit.path, before: edit.before ?? was, now: edit.now ?? is });

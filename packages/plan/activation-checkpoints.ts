@@ -8,7 +8,7 @@ import { gpuMemoryBytes } from './gpu-memory.ts';
 import type { PreparedStage } from './prepared-job.ts';
 
 /** The rest of 24 GB allows for the estimate's error, fragmentation and the CUDA context. */
-const estimatedBytesMax = 18e9;
+export const estimatedBytesMax = 18e9;
 /** All parts but the last run twice, so the fewest that fit are the fastest. */
 const partCounts = [1, 2, 3, 4, 6, 8];
 
@@ -38,19 +38,18 @@ export function withActivationCheckpoints(sized: SizedJob, stages: readonly Prep
   return { ...job, stages: fitted };
 }
 
-/** The estimate that fits a GPU with 16 GB. */
-const fusedBytesMax = 12e9;
-
 /** The checkpoints are those that the uncompiled step needs, to which a job may fall back. Fused attention needs far less. */
 export function withoutFusedCheckpoints(sized: SizedJob, stages: readonly PreparedStage[]): ResolvedStage[] {
   const alone = onOneTrainer(sized);
   return stages.map((planned) => {
     const stage = { ...planned.stage, fitsFused: true } as const;
-    return stage.checkpoints && gpuMemoryBytes(alone, { ...planned, stage }) <= fusedBytesMax ? stage : planned.stage;
+    return stage.checkpoints && gpuMemoryBytes(alone, { ...planned, stage }) <= estimatedBytesMax
+      ? stage
+      : planned.stage;
   });
 }
 
 /** A single trainer holds the most gradients. */
-function onOneTrainer(sized: SizedJob): SizedJob {
+export function onOneTrainer(sized: SizedJob): SizedJob {
   return { ...sized, job: { ...sized.job, trainers: { ...sized.job.trainers, min: 1 } } };
 }

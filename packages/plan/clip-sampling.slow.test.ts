@@ -15,7 +15,7 @@ import { writeVideo } from '../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../../test/support/fixtures/tiny-model.ts';
-import { typicalSeconds } from './clip-sampling.ts';
+import { typicalVideo } from './clip-sampling.ts';
 import { type PrepareOptions, prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
@@ -96,7 +96,7 @@ test("measuring the durations of a dataset's videos fails if a video cannot be d
     return readFile(path.join(root, sample.path));
   };
   const dataset = { manifest, root, remote: { read } } as IndexedDataset;
-  await assert.rejects(typicalSeconds(dataset), { code: 'BucketUnavailable' });
+  await assert.rejects(typicalVideo(dataset), { code: 'BucketUnavailable' });
 });
 
 test('measuring durations skips one refused video, and fails if all are refused', async () => {
@@ -106,7 +106,7 @@ test('measuring durations skips one refused video, and fails if all are refused'
       if (names.test(sample.path)) throw new ThawError('SourceNotFound', 'denied');
       return readFile(path.join(root, sample.path));
     };
-    return typicalSeconds({ manifest, root, remote: { read } } as IndexedDataset);
+    return typicalVideo({ manifest, root, remote: { read } } as IndexedDataset).then(({ seconds }) => seconds);
   };
   assert.ok(await refusing(/^3/));
   await assert.rejects(refusing(/mp4/), { code: 'SourceNotFound' });

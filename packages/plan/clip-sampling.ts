@@ -18,12 +18,13 @@ import { clipModality } from '@thaw/tasks/modalities/clips/clips.ts';
 import { coverageWarning, defaultSampling, needsDurations } from '@thaw/tasks/modalities/clips/default-sampling.ts';
 import { rejectAssumedRate } from '@thaw/tasks/modalities/clips/frame-rate.ts';
 import { type ClipSettings, clipSizeOf, type StatedSampling } from '@thaw/tasks/modalities/clips/settings.ts';
+import type { Content } from '@thaw/tasks/modalities/modality.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { pMapIterable } from 'p-map';
 
 export interface SamplingOptions extends Pick<RuleContext, 'trace'> {
-  /** Returns the result of typicalSeconds(). Absent if there is no dataset. */
-  readonly seconds?: (() => Promise<number | undefined>) | undefined;
+  /** Returns the result of typicalVideo(). Absent if there is no dataset. */
+  readonly typical?: (() => Promise<TypicalVideo>) | undefined;
   /** Returns the result of hasFrameFolders(). Absent if there is no dataset. */
   readonly areFrames?: (() => Promise<boolean>) | undefined;
 }
@@ -42,7 +43,7 @@ export async function withSampling(
   const fitted: StatedSampling = defaultSampling(input, {
     ...facts,
     areFrames: await options.areFrames?.(),
-    seconds: isMeasured ? await options.seconds?.() : undefined,
+    seconds: isMeasured ? (await options.typical?.())?.seconds : undefined,
   });
   return applyRules(samplingRules, spec, { spec, fitted, trace: options.trace });
 }
@@ -68,35 +69,46 @@ export function requireFrameRates({ model }: ResolvedJob, data: IndexedDataset):
 const measuredVideosMax = 16;
 const concurrentVideosMax = 4;
 
-/** Returns the upper quartile of the durations of evenly spaced training samples, or undefined if none has one. */
-export async function typicalSeconds({ manifest, root, remote }: IndexedDataset): Promise<number | undefined> {
+/** A value is absent if no sample has it. */
+export interface TypicalVideo {
+  readonly seconds?: number | undefined;
+  /** The pixels of all frames. Time ranges of recordings have none. */
+  readonly pixels?: number | undefined;
+}
+
+/** Returns the upper quartiles over evenly spaced training samples. */
+export async function typicalVideo({ manifest, root, remote }: IndexedDataset): Promise<TypicalVideo> {
   const { train } = manifest.sets;
-  if (isFrameFolder(train.paths.at(0))) return undefined;
+  if (isFrameFolder(train.paths.at(0))) return {};
   const { clipDecoding } = await import('@thaw/tasks/modalities/clips/clip-decoding.ts');
   const objects = remote && withFaultsAsBadSamples(remote, manifest);
-  const ifBad = (thrown: unknown) => (thrown instanceof BadSample ? undefined : Promise.reject(thrown));
-  const secondsOf = async (index: number): Promise<number | undefined> => {
+  const ifBad = (thrown: unknown) => (thrown instanceof BadSample ? {} : Promise.reject(thrown));
+  const measure = async (index: number): Promise<TypicalVideo> => {
     const { start = 0, end } = timeRangeOf(train, index) ?? {};
-    if (end !== undefined) return end - start;
+    if (end !== undefined) return { seconds: end - start };
+    const ofFile = async (video: Content): Promise<TypicalVideo> => {
+      const [seconds, rate] = await Promise.all([clipDecoding.videoSeconds(video), clipDecoding.pixelRate(video)]);
+      return typeof seconds === 'number' ? { seconds: seconds - start, pixels: rate && rate * seconds } : {};
+    };
     const position = { set: 'train', index } as const;
-    const seconds = await (objects
-      ? withHeaderCopy(objects, remoteSample(manifest, position), (file) => clipDecoding.videoSeconds(file)).catch(
-          ifBad,
-        )
-      : clipDecoding.videoSeconds(fileLocation(sampleFile(manifest, root, position))));
-    return typeof seconds === 'number' ? seconds - start : undefined;
+    return objects
+      ? withHeaderCopy(objects, remoteSample(manifest, position), ofFile).catch(ifBad)
+      : ofFile(fileLocation(sampleFile(manifest, root, position)));
   };
   const count = Math.min(train.ids.length, measuredVideosMax);
   const rows = Array.from({ length: count }, (_, i) => Math.floor((i * train.ids.length) / count));
-  const durations: number[] = [];
-  for await (const seconds of pMapIterable(rows, secondsOf, { concurrency: concurrentVideosMax }))
-    if (seconds !== undefined) durations.push(seconds);
-  return durations.sort((a, b) => a - b)[Math.floor(0.75 * durations.length)];
+  const videos: TypicalVideo[] = [];
+  for await (const video of pMapIterable(rows, measure, { concurrency: concurrentVideosMax })) videos.push(video);
+  const upperQuartile = (field: keyof TypicalVideo): number | undefined => {
+    const values = videos.flatMap((video) => video[field] ?? []).sort((a, b) => a - b);
+    return values[Math.floor(0.75 * values.length)];
+  };
+  return { seconds: upperQuartile('seconds'), pixels: upperQuartile('pixels') };
 }
 
-/** The typical duration of a job's clips. */
-export async function measuredSeconds({ task }: ResolvedJob, options: SamplingOptions): Promise<number | undefined> {
-  return modalityOf(task) === clipModality ? options.seconds?.() : undefined;
+/** The typical video of a job on clips. */
+export async function measuredVideo({ task }: ResolvedJob, options: SamplingOptions): Promise<TypicalVideo> {
+  return (modalityOf(task) === clipModality && (await options.typical?.())) || {};
 }
 
 /** Warns if the job's settings see only a small part of its videos. */
@@ -106,7 +118,7 @@ export async function samplingWarnings(
   options: SamplingOptions,
 ): Promise<string[]> {
   const { model, data } = job;
-  const seconds = await measuredSeconds(job, options);
+  const { seconds } = await measuredVideo(job, options);
   if (!seconds) return [];
   const facts = { views: data.testViews?.clips, takesSegments: takesSegments(source) };
   const warning = coverageWarning(model.preprocessing as ClipSettings, { ...facts, seconds });

@@ -9,7 +9,9 @@ import type { ResolvedJob } from '@thaw/job/resolved-job.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { ClipAugmentation } from '@thaw/tasks/modalities/clips/augment-clip.ts';
 import { type CopyFormat, copyFormat } from '@thaw/tasks/modalities/clips/copies/copy-layout.ts';
+import { totalFrames } from '@thaw/tasks/modalities/clips/sampling.ts';
 import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
+import { meanFileBytes } from '@thaw/tasks/modalities/loader-layout.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
 /** Every stage that starts from pixels reads copies. */
@@ -23,6 +25,32 @@ export function withCopyStages(job: ResolvedJob, graph: Graph): ResolvedJob {
 
 export function onCopies(stage: ResolvedStage): ResolvedStage {
   return { ...stage, readsCopies: true };
+}
+
+/** A copy of this many times fewer pixels is no faster to read, because most of that time goes to resizing. */
+const decodedPixelsRatioMax = 2;
+
+interface OriginalFacts extends Pick<PreparedJob, 'job' | 'manifest'> {
+  /** The pixels of all frames of a typical video. */
+  readonly videoPixels?: number | undefined;
+}
+
+/** Whether the videos are as small and as fast to read as the copies that the job would make. */
+export function areOriginalsCheaper({ job, manifest, videoPixels }: OriginalFacts): boolean {
+  const [format, fileBytes] = [jobCopyFormat(job), meanFileBytes(manifest)];
+  if (!format || !videoPixels || fileBytes === 0 || fileBytes > format.bytes) return false;
+  // A copy with temporal crops has up to three times the frames of a clip.
+  const copyPixels = format.height * format.width * totalFrames(format.clip) * (format.hasShifts ? 3 : 1);
+  return videoPixels <= decodedPixelsRatioMax * copyPixels;
+}
+
+/** The stages that would read copies decode the originals instead. */
+export function withOriginalStages(job: ResolvedJob): ResolvedJob {
+  const stages = job.stages.map(({ readsCopies, ...stage }) => ({
+    ...stage,
+    ...(readsCopies && { readsOriginals: readsCopies }),
+  }));
+  return { ...job, stages };
 }
 
 /** Null unless a stage reads copies. */

@@ -45,7 +45,7 @@ export interface Slowdown {
   readonly backward: number;
 }
 
-/** The reference GPU, or a measured one with `slowdowns` for each of the job's stages. */
+/** The assumed GPU, or a measured one with `slowdowns` for each of the job's stages. */
 export function gpuProfile(prepared: PreparedJob, slowdowns: readonly Slowdown[] = []): DeviceProfile {
   const { job, graph, plan, stages } = prepared;
   const blockSize = blockSizeOf(graph);

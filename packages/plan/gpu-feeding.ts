@@ -3,7 +3,7 @@
 
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { distinctViews } from '@thaw/job/duplicate-views.ts';
-import { podCoresMax, referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import { podCoresMax } from '@thaw/schedule/cost-constants.ts';
 import { type ClipSampling, totalFrames } from '@thaw/tasks/modalities/clips/sampling.ts';
 import type { ClipSettings } from '@thaw/tasks/modalities/clips/settings.ts';
 import {
@@ -15,7 +15,7 @@ import {
 import { modalityOf } from '@thaw/tasks/tasks.ts';
 import { jobCopyFormat } from './copy-stages.ts';
 import { gpuProfile } from './device-profile.ts';
-import { gpuStepCost, inputValues, readsFeatures } from './gpu-times.ts';
+import { assumedGpu, gpuStepCost, inputValues, readsFeatures } from './gpu-times.ts';
 import type { CopySeconds, PreparedJob, PreparedStage } from './prepared-job.ts';
 
 /**
@@ -76,7 +76,7 @@ export function gpuFeeding(prepared: PreparedJob): GpuFeeding {
   const cappedBy = requestedCores < cores ? reason : null;
   const isDecodingMeasured = prepared.decodeSeconds !== undefined;
   return {
-    referenceGpu: referenceGpu.name,
+    referenceGpu: assumedGpu(prepared).name,
     decodeSeconds,
     isDecodingMeasured,
     gpuSeconds,

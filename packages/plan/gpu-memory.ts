@@ -11,6 +11,7 @@ import { attentionScores, fusedWorkspaceBytes, isFusableAttention } from '@thaw/
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { rankedCount } from '@thaw/graph/stages/ranked.ts';
+import { stageGraph } from '@thaw/graph/stages/stage-parts.ts';
 import { parametersOf } from '@thaw/graph/weights/parameters.ts';
 import { type Optimizer, stageShards } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
@@ -34,7 +35,7 @@ const chunkBytes = 256 * 2 ** 20;
  */
 export function gpuMemoryBytes(prepared: SizedJob, planned: PreparedStage): number {
   const { stage, partition, trainable } = planned;
-  const graph = withLossPositions(prepared);
+  const graph = stageGraph(withLossPositions(prepared), stage);
   const gradient = floatBytes * trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const shareOf = chunkShares(prepared.job.task, graph);
   const inference = (paths: readonly string[]) => floatBytes * blockSizeOf(graph) * largestLive(graph, paths, shareOf);

@@ -85,7 +85,7 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
     const rowBytes = hasFeatures ? sampleBytesAt(graph, partition) / (plan.windows?.ofSample ?? 1) : inputBytes;
     const rowSeconds = hasFeatures ? profile(stage).frozenSeconds / jobCosts.blockFill : 0;
     const isFresh = stage.stage.views === 'fresh';
-    const bytes = isFresh && !copying ? 0 : rowsOf(index) * rowBytes;
+    const bytes = (isFresh && !copying) || stage.stage.readsOriginals ? 0 : rowsOf(index) * rowBytes;
     const key = partition.boundary.join();
     const isReused = stored.has(key);
     const precedingBytes = stored.get(key)?.precedingBytes ?? storedBytes();
@@ -100,7 +100,8 @@ export function sampleWork(prepared: PreparedJob, { slowdowns }: Hardware): Samp
       uncached: {
         frozenSeconds: ownRows * rowSeconds,
         decodeSeconds: ownRows * (copying ? copying.making : decodeSeconds),
-        fileBytes: shuffledBytes * epochShare,
+        // Small originals stay on the trainers' disks.
+        fileBytes: stage.stage.readsOriginals ? 0 : shuffledBytes * epochShare,
       },
     };
   });

@@ -93,7 +93,7 @@ test('a single GPU is advised if the dataset is too small to benefit from more',
     [{ machine: 1, nodes: 1 }, 'stageLength'],
   );
   assert.equal(severalGpuSettings(small, hardware, 8), null);
-  assert.deepEqual(gpuScaling(await aLargeGpuJob(folder), hardware).advisedGpus, { machine: 8, nodes: 16 });
+  assert.deepEqual(gpuScaling(await aLargeGpuJob(folder), hardware).advisedGpus, { machine: 8, nodes: 32 });
 });
 
 test('neither more GPUs nor the advised settings ever increase the estimated time', async () => {

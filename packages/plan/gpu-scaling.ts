@@ -2,7 +2,6 @@
 // micro-batch size and local steps that suit each number. Pure.
 
 import { prefersSynchronousSteps } from '@thaw/job/job-plan.ts';
-import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import {
   adviseLocalSteps,
   commonLocalSteps,
@@ -17,6 +16,7 @@ import { fitsGpu, keepsDefaultBatch, withAdvisedShards, withLocalSteps } from '.
 import { fastest, type GpuGroup, type GpuJobTime, type GpuStageTime, gpuJobTime, stageTimes } from './gpu-job-time.ts';
 import { sampleWork } from './gpu-pass-time.ts';
 import { type GpuLayout, type Hardware, type Placement, topologyOf } from './gpu-step-time.ts';
+import { assumedGpu } from './gpu-times.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { exchangeSize } from './stage-exchange.ts';
 
@@ -61,7 +61,7 @@ export function gpuScaling(prepared: PreparedJob, hardware: Hardware): GpuScalin
   const advisedOf = (estimates: readonly GpuEstimate[]): number =>
     worthwhile(estimates.map(({ gpus, advised: { seconds } }) => ({ gpus, seconds }))).gpus;
   return {
-    referenceGpu: hardware.slowdowns ? null : referenceGpu.name,
+    referenceGpu: hardware.slowdowns ? null : assumedGpu(prepared).name,
     machine: hardware.machine,
     estimates: [...machine, ...nodes],
     advisedGpus: { machine: advisedOf(machine), nodes: advisedOf(nodes) },

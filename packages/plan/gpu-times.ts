@@ -1,17 +1,25 @@
-// Estimates a trainer's compute times on the reference GPU, from the layers' FLOPs and memory traffic and from the
-// host's overhead. Pure.
+// Estimates a trainer's compute times on a GPU, from the layers' FLOPs, memory traffic and kernels, and from the host's
+// overhead. Pure.
 
 import { elementsOf } from '@thaw/common/tensors/tensor.ts';
-import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
+import { adapterPaths, withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
+import { isFusableAttention } from '@thaw/graph/layers/attention.ts';
 import type { Layer } from '@thaw/graph/layers/layer.ts';
 import { prefixComputes } from '@thaw/graph/stages/feature-levels.ts';
 import { floatsOf } from '@thaw/graph/stages/partition.ts';
 import { sampleBytesAt } from '@thaw/graph/stored-features.ts';
-import type { ResolvedTrainers } from '@thaw/job/resolved-job.ts';
 import { forwardMacs, stepMacs } from '@thaw/models/mac-count.ts';
-import { compiledCosts, hostCosts, memoryPasses, referenceGpu } from '@thaw/schedule/cost-constants.ts';
+import {
+  compiledCosts,
+  type GpuProfile,
+  hostCosts,
+  kernelCosts,
+  kernelCounts,
+  memoryPasses,
+  referenceGpu,
+} from '@thaw/schedule/cost-constants.ts';
 import { isRecipeHead } from '@thaw/schedule/resolved-stage.ts';
 import { localStepsOf } from '@thaw/schedule/rounds.ts';
 import type { StepCost } from '@thaw/schedule/step-time.ts';
@@ -57,7 +65,7 @@ export interface ShardCosts {
 export function gpuStepCost(prepared: PreparedJob, planned: PreparedStage, shard: ShardCosts): Required<StepCost> {
   const { stage, partition, trainable } = planned;
   const parameters = trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
-  const passSeconds = (floatBytes * parameters) / referenceGpu.memoryBytesPerSecond;
+  const passSeconds = (floatBytes * parameters) / memoryRate(prepared);
   const [shardPasses, stepPasses] =
     localStepsOf(stage) > 1 ? [memoryPasses.update, 0] : [memoryPasses.quantization, memoryPasses.update];
   const uploadedBytes = readsFeatures(prepared, planned)
@@ -100,19 +108,54 @@ interface KernelWork {
 
 /** The GPU's time for a batch, or the time to launch its kernels if that is longer. */
 function kernelSeconds(prepared: PreparedJob, { paths, samples, macs, isForward }: KernelWork): number {
-  const { trainers } = prepared.job;
+  const [{ trainers }, graph] = [prepared.job, withLossPositions(prepared)];
   const isCompiled = trainers.compile === true && paths.some((path) => path.startsWith('backbone/'));
-  const { forwardShare, launchSecondsPerLayer } = isCompiled ? compiledCosts : { ...memoryPasses, ...hostCosts };
-  const share = isForward ? forwardShare : 1;
-  const floats = (isCompiled ? compiledTraffic : opByOpTraffic)(withLossPositions(prepared), paths);
-  const matmulSeconds = (2 * macs) / peakFlops(trainers, isCompiled);
-  const memorySeconds = (share * floatBytes * floats) / referenceGpu.memoryBytesPerSecond;
-  return Math.max(samples * (matmulSeconds + memorySeconds), share * paths.length * launchSecondsPerLayer);
+  const share = isForward ? (isCompiled ? compiledCosts : memoryPasses).forwardShare : 1;
+  const floats = (isCompiled ? compiledTraffic : opByOpTraffic)(graph, paths);
+  const attentionMacs = isCompiled ? fusedAttentionMacs(graph, paths) * (isForward ? 1 : 3) : 0;
+  const { matmulShare, attentionShare, fixedSeconds, launchSeconds } = kernelCosts;
+  const peakMacs = peakFlops(prepared, isCompiled) / 2;
+  const matmulSeconds = ((macs - attentionMacs) / matmulShare + attentionMacs / attentionShare) / peakMacs;
+  const memorySeconds = (share * floatBytes * floats) / memoryRate(prepared);
+  const kernels = kernelsOf(
+    graph,
+    paths,
+    kernelCounts[isCompiled ? 'compiled' : 'opByOp'][isForward ? 'forward' : 'step'],
+  );
+  return Math.max(samples * (matmulSeconds + memorySeconds) + kernels * fixedSeconds, kernels * launchSeconds);
 }
 
-/** The reference GPU's rate in the precision of the job's matmuls. */
-export function peakFlops({ products, compile }: ResolvedTrainers, isCompiled = compile === true): number {
-  return referenceGpu.matmulFlops[products ?? (isCompiled ? 'bfloat16' : 'tf32')];
+/** The GPU whose speed the estimates assume. */
+export function assumedGpu({ gpuProfile = referenceGpu }: Pick<PreparedJob, 'gpuProfile'>): GpuProfile {
+  return gpuProfile;
+}
+
+/** The GPU's peak rate in the precision of the job's matmuls. */
+export function peakFlops(prepared: PreparedJob, isCompiled = prepared.job.trainers.compile === true): number {
+  return assumedGpu(prepared).matmulFlops[prepared.job.trainers.products ?? (isCompiled ? 'bfloat16' : 'tf32')];
+}
+
+function memoryRate(prepared: PreparedJob): number {
+  return kernelCosts.memoryShare * assumedGpu(prepared).memoryBytesPerSecond;
+}
+
+function kernelsOf(
+  graph: Graph,
+  paths: readonly string[],
+  counts: Record<'layer' | 'adapter' | 'pass', number>,
+): number {
+  const wanted = new Set(paths);
+  const layers = withoutAdapters(graph).layers.filter(({ path }) => wanted.has(path));
+  const adapters = graph.adapters?.filter((adapter) => wanted.has(adapterPaths(adapter).sum)) ?? [];
+  return layers.reduce(
+    (sum, layer) => sum + counts.layer + counts.pass * additionalPasses(layer),
+    counts.adapter * adapters.length,
+  );
+}
+
+function fusedAttentionMacs(graph: Graph, paths: readonly string[]): number {
+  const fused = graph.layers.filter((layer) => isFusableAttention(layer) && paths.includes(layer.path));
+  return fused.reduce((sum, layer) => sum + forwardMacs(graph, layer), 0);
 }
 
 /** The floats that a sample's forward and backward pass read and write. */

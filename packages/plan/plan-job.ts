@@ -65,7 +65,8 @@ export function planJob(parts: RunParts, warnings: readonly string[]): PreparedJ
     ...(scale !== unscaled && { scale }),
     ...(modality.pace && { pace: modality.pace(job.model.preprocessing) }),
     replicas: job.trainers.replicas,
-    trainersMin: job.trainers.min,
+    // A trainer without a shard cannot train.
+    trainersMin: Math.min(job.trainers.min, job.data.shards),
     trainersMax: job.trainers.max,
     ...(job.trainers.autoscaleMax !== undefined && { autoscaleMax: job.trainers.autoscaleMax }),
     ...(nominalSize(rows) >= earlyStartSamplesMin[modality.opensFiles ? 'videos' : 'others'] && { startsEarly: true }),

@@ -31,13 +31,14 @@ export async function planRun(parsed: ParsedJob, parts: RunParts, locations: Loc
   const { spec } = parsed.job;
   const keepsWorse = parts.prompts && spec.train.schedule?.stages?.some(({ onWorse }) => onWorse === 'keep');
   const { lossPositionsMax } = lossMaskStats(job.task, manifest) ?? {};
+  const hasGpuBatch = graph.blockSize !== undefined && (spec.data.shards ?? spec.train.microBatch) === undefined;
   return {
     job,
     jobDigest,
     ...(spec.preprocessing && { preprocessing: spec.preprocessing }),
     modelDigest: source.digest,
     ...(spec.train.schedule?.stages === undefined && { hasPreset: true }),
-    ...(job.data.shards !== baseShards(spec.data) && { hasScaledBatch: true }),
+    ...((job.data.shards !== baseShards(spec.data) || hasGpuBatch) && { hasScaledBatch: true }),
     origin: source.origin,
     ...(pretrained && { pretrained }),
     graph,

@@ -37,13 +37,15 @@ import { defaultFormats } from '@thaw/models/require-formats.ts';
 import { pretrainedOutputs } from '@thaw/models/sources/pretrained-head.ts';
 import { modalityOf, objectiveOf } from '@thaw/tasks/tasks.ts';
 import { buildTrainableModel, type TrainableModel } from './build-model.ts';
+import { gpuBlocks } from './call-size.ts';
 import {
   hasFrameFolders,
-  measuredSeconds,
+  measuredVideo,
   requireFrameRates,
   type SamplingOptions,
   samplingWarnings,
-  typicalSeconds,
+  type TypicalVideo,
+  typicalVideo,
 } from './clip-sampling.ts';
 import { centerCropOf, cropWarnings } from './crop-warnings.ts';
 import { locateDataField, locateRetentionField, withJobLocation } from './error-locations.ts';
@@ -120,12 +122,12 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
     ? applyRules(gridRules, given, { spec: given, trace, manifest: earlyDataset.manifest })
     : given;
   // The number and durations of the videos determine a video model's input, after the model is known to exist.
-  let [dataset, seconds]: [IndexedDataset | undefined, Promise<number | undefined>?] = [earlyDataset ?? stored?.data];
+  let [dataset, typical]: [IndexedDataset | undefined, Promise<TypicalVideo>?] = [earlyDataset ?? stored?.data];
   const videos = async (): Promise<IndexedDataset> => (dataset ??= await index());
-  const measure = async () => (stored ? stored.clipSeconds : typicalSeconds(await videos()));
+  const measure = async () => (stored ? { seconds: stored.clipSeconds } : typicalVideo(await videos()));
   const countTrainSamples = async () => sampleCounts((await videos()).manifest).train;
   const areFrames = async () => hasFrameFolders(await videos());
-  const sampling: SamplingOptions = { trace, seconds: () => (seconds ??= measure()), areFrames };
+  const sampling: SamplingOptions = { trace, typical: () => (typical ??= measure()), areFrames };
   const pinned = architecture && {
     settings: architecture.preprocessing,
     poolsMean: architecture.cut.endsWith('mean_tokens'),
@@ -215,17 +217,21 @@ interface Parts {
 
 async function assemble(
   parsed: ParsedJob,
-  { job: resolved, model, cut, previousTask, sampling, trace }: Parts,
+  { job: resolved, model: built, cut, previousTask, sampling, trace }: Parts,
   options: PrepareOptions,
 ): Promise<PreparedJob> {
-  const { graph, source } = model;
   const data = previousTask && !options.stored ? withPreviousTask(cut.data, previousTask) : cut.data;
   const { manifest } = data;
+  const facts = { spec: parsed.job.spec, trace, job: resolved, manifest };
+  const model = { ...built, graph: applyRules([gpuBlocks], built.graph, facts) };
+  const { graph, source } = model;
+  const video = await measuredVideo(resolved, sampling);
   const { job, stages } = await prepareStages(parsed, {
     job: resolved,
     graph,
     manifest,
     weights: model.weights,
+    videoPixels: video.pixels,
     trace,
   });
   const dataWarnings = [
@@ -242,7 +248,7 @@ async function assemble(
     model,
     previousTask: previousTask && { ...previousTask, graph: withAdaptersOf(graph, previousTask.graph) },
     data,
-    clipSeconds: await measuredSeconds(job, sampling),
+    clipSeconds: video.seconds,
     dataWarnings,
   };
   return { ...(await planRun(parsed, parts, options)), trace };

@@ -33,6 +33,7 @@ interface StageInputs extends Pick<SizedJob, 'weights'>, Pick<RuleContext, 'trac
   readonly job: ResolvedJob;
   readonly graph: Graph;
   readonly manifest: DataManifest;
+  readonly videoPixels?: number | undefined;
 }
 
 /**

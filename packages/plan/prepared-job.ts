@@ -18,6 +18,7 @@ import type { RuleEffect } from '@thaw/job/rules/rule.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { OriginModule } from '@thaw/models/peft/peft-modules.ts';
 import type { PretrainedFiles } from '@thaw/results/report.ts';
+import type { GpuProfile } from '@thaw/schedule/cost-constants.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import type { TokenizerFiles } from '@thaw/tasks/modalities/modality.ts';
 import type { HeldOutQuestion } from '@thaw/tasks/modalities/texts/held-out-questions.ts';
@@ -30,7 +31,7 @@ export interface PreparedJob {
   readonly modelDigest: Digest;
   /** Set if the stages come from a preset, so that `--set` cannot address one of them. */
   readonly hasPreset?: true;
-  /** Set if the job has the default shards and batch size of a large dataset. */
+  /** Set if the job has the default shards and batch size of a large dataset, or the default ones for a GPU. */
   readonly hasScaledBatch?: true;
   /** The job file's settings for preprocessing pods, which are no part of the resolved job. */
   readonly preprocessing?: JobSpec['preprocessing'];
@@ -38,6 +39,8 @@ export interface PreparedJob {
   readonly decodeSeconds?: number | undefined;
   /** The same for a job with compact copies. */
   readonly copySeconds?: CopySeconds | undefined;
+  /** The GPU whose speed `thaw plan` assumes. Default: the reference GPU. */
+  readonly gpuProfile?: GpuProfile | undefined;
   /** Where the pretrained model comes from, in a sentence. */
   readonly origin: string;
   /** The files that were taken from a hub; absent for other models. */

@@ -15,14 +15,17 @@ import { videoRules } from '@thaw/job/rules/video-recipe.ts';
 import type { JobSpec } from '@thaw/job/schema/job.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
 import { withActivationCheckpoints, withoutFusedCheckpoints } from './activation-checkpoints.ts';
+import { gpuBlocks, withLargeCalls } from './call-size.ts';
 import { jobRepaysCompilation } from './compile-default.ts';
-import { jobCopyFormat, onCopies, withCopyStages } from './copy-stages.ts';
+import { areOriginalsCheaper, jobCopyFormat, onCopies, withCopyStages, withOriginalStages } from './copy-stages.ts';
 import { withMergedShards } from './head-batches.ts';
 import { frozenSuffixKernels, type PreparedJob, type PreparedStage } from './prepared-job.ts';
 import { withStageBoundaries } from './stage-boundaries.ts';
 
 interface PlannedFacts extends RuleContext, Pick<PreparedJob, 'graph' | 'stages' | 'manifest' | 'weights'> {
   readonly spec: JobSpec;
+  /** The result of typicalPixels(). */
+  readonly videoPixels?: number | undefined;
 }
 
 export const compiled = (job: ResolvedJob): ResolvedJob => ({ ...job, trainers: { ...job.trainers, compile: true } });
@@ -44,11 +47,26 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
     apply: (job, { spec, graph }) => (hasClips(spec) ? withCopyStages(job, graph) : job),
   },
   {
+    name: 'small-originals',
+    when: '`compact-copies` applies, but the videos have no more bytes than their copies, and at most twice the pixels',
+    sets: 'training on the original videos, which are cached if they are remote',
+    why: 'A copy would be larger, and no faster to decode.',
+    apply: (job, facts) => (areOriginalsCheaper({ ...facts, job }) ? withOriginalStages(job) : job),
+  },
+  {
     name: 'copies-throughout',
     when: '`compact-copies` applies to a stage',
     sets: 'the same copies as the input of the head search and of all other stages',
     why: 'Each video is then decoded once, which needs no GPU.',
     apply: (job) => (jobCopyFormat(job) ? { ...job, stages: job.stages.map(onCopies) } : job),
+  },
+  {
+    name: 'large-calls',
+    when: 'a job with 1,000 samples or more trains the backbone on GPUs, or adapters of a video transformer on CPUs',
+    sets: "the same batches in fewer shards: micro-batches of about 9,000 of V-JEPA 2's tokens, as far as they fit, or 128 tokens on a CPU",
+    why: 'A GPU computes a small micro-batch faster than the host launches it, and a CPU faster than it reads the weights.',
+    yieldsTo: ['data.shards', 'train.microBatch', 'train.localSteps'],
+    apply: (job, facts) => withLargeCalls({ ...facts, job }, facts.spec),
   },
   {
     name: 'head-batches',
@@ -78,7 +96,7 @@ export const plannedRules: readonly Rule<ResolvedJob, PlannedFacts>[] = [
   },
   {
     name: 'fused-activations',
-    when: 'a compiled stage with `activation-checkpoints` fits a 16 GB GPU without them',
+    when: 'a compiled stage with `activation-checkpoints` fits a 24 GB GPU without them',
     sets: 'no activation checkpoints with fused attention',
     why: 'Recomputation would cost a sixth of the step.',
     apply: (job, facts) =>
@@ -116,5 +134,6 @@ export const allRules: readonly RuleText[] = [
   ...batchRules,
   ...stageRules,
   ...headRules,
+  gpuBlocks,
   ...plannedRules,
 ];

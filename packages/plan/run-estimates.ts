@@ -43,7 +43,7 @@ export function runEstimates(
 function trainerTimes(prepared: PreparedJob, pods: number): EstimatedTimes {
   const { trainers } = prepared.job;
   if (trainers.gpus === 0) return jobTimes(prepared, macProfile(prepared));
-  const times = jobTimes(prepared, macProfile(prepared, peakFlops(trainers) / 2));
+  const times = jobTimes(prepared, macProfile(prepared, peakFlops(prepared) / 2));
   const oneGpu = { ...defaultHardware, gpus: 1, placement: 'nodes' } as const;
   const inputSeconds = Math.max(...Object.values(passTimes(prepared, sampleWork(prepared, oneGpu), oneGpu, pods)));
   return { ...times, inputSeconds, shardOverheadSeconds: hostCosts.secondsPerShard };

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, it } from 'node:test';
 import { s3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { withBucket } from '../../bench/large-video/scenarios.ts';
-import { writeClipModelWithPatch } from '../../test/support/fixtures/clip-models.ts';
+import { writeClipModelOfWidth } from '../../test/support/fixtures/clip-models.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob } from './prepared-job.ts';
@@ -16,7 +16,7 @@ const [videos, factor] = [250_000, 500];
 
 async function planOf(sizeFactor: number): Promise<PreparedJob> {
   const job = { task: 'videoClassification', model: 'file:model', data: 's3://data/clips', trainers: { gpus: 1 } };
-  const dataset = { clips: videos / sizeFactor, classes: 5, clipSeconds: 10, clipBytes: 3e5, latencyMilliseconds: 0 };
+  const dataset = { clips: videos / sizeFactor, classes: 5, clipSeconds: 10, clipBytes: 3e6, latencyMilliseconds: 0 };
   process.env.THAW_TEST_SIZE_FACTOR = String(sizeFactor);
   try {
     const options = {
@@ -54,7 +54,7 @@ function choicesOf({ job, plan, trace = [], graph, preprocessing }: PreparedJob,
 }
 
 it('500 clips with the size factor get the plan of 250,000', async () => {
-  await writeClipModelWithPatch(path.join(folder, 'model'), 16);
+  await writeClipModelOfWidth(path.join(folder, 'model'), 1024, 16);
   const [large, small] = [await planOf(1), await planOf(factor)];
   assert.deepEqual(choicesOf(small, 1), choicesOf(large, factor));
   const { data, stages } = small.job;
@@ -70,5 +70,5 @@ it('500 clips with the size factor get the plan of 250,000', async () => {
       ['lora', true, true, 14],
     ],
   );
-  assert.equal(data.shards, 128);
+  assert.deepEqual([data.shards, stages[1]?.microBatch], [64, 4]);
 });

@@ -124,9 +124,12 @@ function diskCacheBytes(prepared: PreparedJob): number {
   const { data, trainers, stages } = prepared.job;
   const levels = featureLevelBytes(prepared);
   const shareOf = (shards: number): number => Math.ceil(shards / trainers.min) / shards;
-  const ownBytes = Math.max(0, ...levels) * Math.max(...stages.map((stage) => shareOf(stageShards(data, stage))));
+  // Half of the cache goes to the original videos of a job that reads them in every epoch.
+  const originalBytes = stages.some(({ readsOriginals }) => readsOriginals) ? 2 * sampleBytes(prepared) : 0;
+  const ownBytes =
+    Math.max(originalBytes, ...levels) * Math.max(...stages.map((stage) => shareOf(stageShards(data, stage))));
   const limit = trainers.cache?.diskBytes ?? Math.max(diskCacheBytesDefault, Math.min(podCacheBytesMax, ownBytes));
-  return Math.ceil(Math.min(limit, sampleBytes(prepared) + sumOf(levels)));
+  return Math.ceil(Math.min(limit, Math.max(originalBytes, sampleBytes(prepared)) + sumOf(levels)));
 }
 
 /**
@@ -178,11 +181,16 @@ export function stageBytes(
   };
 }
 
-/** Scoring a depth holds its pooled features in float32, and about eight Gram matrices until they are garbage-collected. */
-function headSearchBytes({ plan, graph }: PreparedJob): number {
-  const { samples = 0, poolings = [] } = plan.headSearch ?? {};
-  const features = poolings.reduce((sum, pooling) => sum + pooledWidth(storedShapeOf(graph), pooling), 0);
-  return samples * (4 * features + 8 * 8 * samples);
+/**
+ * Scoring a depth holds its features and those of one pooling in float32, and about eight Gram matrices until they are
+ * garbage-collected. A GPU trainer scores all depths at once.
+ */
+function headSearchBytes({ job, plan, graph }: PreparedJob): number {
+  const { samples = 0, poolings = [], cuts = [] } = plan.headSearch ?? {};
+  if (samples === 0) return 0;
+  const shape = storedShapeOf(graph);
+  const features = elementsOf(shape) + Math.max(...poolings.map((pooling) => pooledWidth(shape, pooling)));
+  return (job.trainers.gpus > 0 ? cuts.length : 1) * samples * (4 * features + 8 * 8 * samples);
 }
 
 /** The bytes of a sample in the memory cache. A GPU reads pixels as bytes in a stage without frozen layers. */

@@ -3,12 +3,12 @@
 
 import { plural, roughTimeText } from '@thaw/common/text/number-text.ts';
 import { epochsOf } from '@thaw/job/job-plan.ts';
-import { referenceGpu } from '@thaw/schedule/cost-constants.ts';
 import { computeSeconds } from '@thaw/schedule/step-time.ts';
 import { macProfile } from './device-profile.ts';
 import { stageTimes } from './gpu-job-time.ts';
 import { sampleWork } from './gpu-pass-time.ts';
 import { defaultHardware, type Hardware } from './gpu-step-time.ts';
+import { assumedGpu } from './gpu-times.ts';
 import { jobTimes } from './job-work.ts';
 import type { PreparedJob } from './prepared-job.ts';
 
@@ -42,7 +42,7 @@ export function unfreezingCost(prepared: PreparedJob, hardware: Hardware = defau
   }
   const group = { ...hardware, work: sampleWork(prepared, hardware), gpus: trainers, placement: 'nodes' } as const;
   const { fastest, epochEndSeconds } = stageTimes(prepared, 1, group)(trainers);
-  return cost(hardware.slowdowns ? 'GPU' : `${referenceGpu.name} GPU`, fastest.stepSeconds, epochEndSeconds);
+  return cost(hardware.slowdowns ? 'GPU' : `${assumedGpu(prepared).name} GPU`, fastest.stepSeconds, epochEndSeconds);
 }
 
 export function unfreezingText({ stage, trainers, seconds, device }: UnfreezingCost): string {

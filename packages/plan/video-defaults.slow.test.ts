@@ -236,7 +236,7 @@ it('a stage that would not fit in 24 GB gets activation checkpoints, whatever it
 });
 
 it('the estimate of an epoch counts the rows that fit neither in the store nor on the disks', async () => {
-  const prepared = await prepare(1000, [lastBlock, 'trainers.gpus=1', 'trainers.cache.disk=60Gi']);
+  const prepared = await prepare(1000, [lastBlock, 'data.shards=8', 'trainers.gpus=1', 'trainers.cache.disk=60Gi']);
   const bytes = 4 * workspaceStoreBytes;
   const uncached = { frozenSeconds: 1000, decodeSeconds: 16_000, fileBytes: 0 };
   const features = {

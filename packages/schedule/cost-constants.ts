@@ -1,5 +1,5 @@
-// The constants behind the estimates of step, exchange and job times. Host costs were fitted to runs under the null
-// driver's timing mode (test/gpu/README.md), and GPU rates come from a data sheet. None was measured on a real GPU.
+// The constants behind the estimates of step, exchange and job times. The costs of kernels were fitted to an H200
+// (docs/benchmarks.md), and the others to runs under the null driver's timing mode (test/gpu/README.md).
 
 /** The all-reduce. "Per byte" means per byte that a trainer sends; it receives as many. */
 export const exchangeCosts = {
@@ -54,6 +54,15 @@ export const kernelCosts = {
   launchSeconds: 15e-6,
 } as const;
 
+/**
+ * The mean number of kernels in a forward pass and in a training step: for each layer, each LoRA adapter, and each of the
+ * additional `memoryPasses`.
+ */
+export const kernelCounts = {
+  compiled: { forward: { layer: 1.6, adapter: 0, pass: 0 }, step: { layer: 4.2, adapter: 5, pass: 0 } },
+  opByOp: { forward: { layer: 1, adapter: 4, pass: 0.5 }, step: { layer: 7, adapter: 12, pass: 0.5 } },
+} as const;
+
 /** GPU memory traffic outside matmuls and convolutions, in passes over a float32 tensor. */
 export const memoryPasses = {
   /** Over each layer's output, in the forward and backward pass together. */
@@ -73,17 +82,14 @@ export const memoryPasses = {
 /** A compiled backbone, whose elementwise operations are fused and whose attention scores stay out of memory. */
 export const compiledCosts = {
   /** Replace `layer` and `forwardShare` of memoryPasses. */
-  layerPasses: 4.4,
+  layerPasses: 5.2,
   forwardShare: 1 / 3,
-  launchSecondsPerLayer: 20e-6,
   /** The compilation check and the compilation. */
   startSeconds: 60,
 } as const;
 
 /** A GPU trainer's host time. Launching overlaps with the GPU's work. */
 export const hostCosts = {
-  /** Launching one layer's kernels for the forward and backward pass. */
-  launchSecondsPerLayer: 50e-6,
   secondsPerStep: 0.002,
   /** Per step and trainable tensor. */
   secondsPerTensor: 75e-6,
@@ -94,7 +100,7 @@ export const hostCosts = {
   /** The upload's share of that time. Local steps do the rest while the GPU computes the previous step. */
   uploadShare: 0.3,
   /** Per block of feature extraction or validation. */
-  secondsPerBlock: 0.01,
+  secondsPerBlock: 0.003,
 } as const;
 
 /** Wall time of a GPU job outside its steps. */

@@ -51,6 +51,8 @@ export interface ResolvedStage {
   readonly views?: 'plain' | 'fresh';
   /** Set if the stage trains and validates on compact copies of the clips (ADR 45). */
   readonly readsCopies?: true;
+  /** Set if the stage decodes the original videos in every epoch, because they are as cheap as copies (ADR 45). */
+  readonly readsOriginals?: true;
   /** Set if the stage runs without the job's adapters, which are still zero. Its features then serve other jobs too. */
   readonly skipsAdapters?: true;
   /** Factor on the learning rate of the head. Absent for 1. */

@@ -80,7 +80,7 @@ export function largeVideoWorkload(model: Fields = {}): Workload {
   return {
     ...vjepa,
     model: pretrained('facebook/vjepa2-vitl-fpc64-256', fields),
-    train: { microBatch: 2, schedule: { preset: 'lp-lora', epochs: 1 } },
+    train: { microBatch: 4, schedule: { preset: 'lp-lora', epochs: 1 } },
   };
 }
 

@@ -19,13 +19,14 @@ export interface StageCut {
   readonly isSeparate: boolean;
   /** Whether the stage draws new views in every epoch, and so reads nothing from the cache. */
   readonly isFresh: boolean;
-  readonly readsCopies: boolean;
+  /** Whether the stage decodes videos, or their compact copies, in every epoch. */
+  readonly decodesVideos: boolean;
 }
 
 /** `graph` is the job's model, with the layers of all stages. */
 export function stageCuts(
   graph: Graph,
-  stages: readonly (StageShape & Pick<ResolvedStage, 'views' | 'readsCopies'>)[],
+  stages: readonly (StageShape & Pick<ResolvedStage, 'views' | 'readsCopies' | 'readsOriginals'>)[],
 ): StageCut[] {
   return stages.map((stage) => {
     const { changing, partition } = stageParts(graph, stage);
@@ -37,7 +38,7 @@ export function stageCuts(
       entersChanged: stage.batchNorm === 'adapt',
       isSeparate: stage.skipsAdapters === true,
       isFresh: stage.views === 'fresh',
-      readsCopies: stage.readsCopies === true,
+      decodesVideos: stage.readsCopies ?? stage.readsOriginals ?? false,
     };
   });
 }
@@ -119,8 +120,8 @@ export function isCachedEarlier(cuts: readonly StageCut[], index: number): boole
  */
 export function needsInputAgain(cuts: readonly StageCut[], index: number): boolean {
   const { partition: current, isSeparate, isFresh } = cuts[index] as StageCut;
-  // Compact copies take the place of decoded samples.
-  if (cuts.some(({ readsCopies }) => readsCopies)) return false;
+  // Those videos take the place of decoded samples.
+  if (cuts.some(({ decodesVideos }) => decodesVideos)) return false;
   // Decoded validation clips alone would only crowd out features.
   if (isFresh) return false;
   if (!prefixComputes(current)) return true;

@@ -1,6 +1,6 @@
 // Decides whether an inference command compiles its model, and runs the compilation check on the first samples.
 
-import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { blockSizeOf, withGpuBlocks } from '@thaw/graph/block-size.ts';
 import { type CompileMode, compileModeNames, fallbackWarning } from '@thaw/job/compilation.ts';
 import { repaysCompilation } from '@thaw/plan/compile-default.ts';
 import { modalityOf } from '@thaw/tasks/tasks.ts';
@@ -32,7 +32,7 @@ export async function inferenceCompileMode({ weights, ...bare }: BareModel, run:
   }
   if (!(run.compile ?? repaysCompilation(graph, run.total))) return 'off';
   writeText(stderr, 'compiling the model and checking its results …\n');
-  const samples = run.samples.slice(0, blockSizeOf(graph));
+  const samples = run.samples.slice(0, blockSizeOf(withGpuBlocks(graph)));
   const choice = await chooseCompileMode({
     graph,
     signal,

@@ -77,6 +77,7 @@ export async function runInferenceSession(
   const work = async (opened: Predicting): Promise<void> => {
     const predict: Inference['predict'] = (rows, _isUnbatched, onNotice) => opened.predict(rows, isUnbatched, onNotice);
     const predicting = { result, inference: { ...opened, predict }, regions, access: downloads };
+    const requestInputs = inputsPerRequest(result, opened);
     let done = 0;
     for await (const found of predictSamples(samples, predicting, onWindows)) {
       ending.throwIfAborted();
@@ -87,7 +88,7 @@ export async function runInferenceSession(
         if (found.undecoded) writeText(world.stderr, undecodedWarnings(name, found.undecoded));
         await handler.onPrediction(files[index] as NamedFile, found);
       }
-      if (++done % inputsPerRequest(result) !== 0 && done < samples.length) continue;
+      if (++done % requestInputs !== 0 && done < samples.length) continue;
       await handler.onBatchEnd?.();
       if (done < samples.length) progress.show('predicted', done, samples.length);
     }

@@ -1,7 +1,7 @@
 // Runs a trained model on samples and applies the task's postprocessing. Shared by `thaw predict` and `thaw serve`.
 
 import { timeText } from '@thaw/common/text/number-text.ts';
-import { blockSize } from '@thaw/graph/block-size.ts';
+import { blockSize, blockSizeOf, withGpuBlocks } from '@thaw/graph/block-size.ts';
 import { textsPerBatch } from '@thaw/graph/length-buckets.ts';
 import { modelOutput } from '@thaw/graph/model-output.ts';
 import type { CutText } from '@thaw/tasks/modalities/modality.ts';
@@ -46,9 +46,10 @@ export type SamplePrediction =
   | { readonly sample: InputSample; readonly prediction: null; readonly reason: string };
 
 /** A long video's prediction is yielded as soon as it is ready. Texts need large requests to fill their buckets. */
-export function inputsPerRequest({ task }: TrainedModel): number {
+export function inputsPerRequest({ task, graph }: TrainedModel, { engineClass }: Predicting): number {
   const { windows, canBeInline } = modalityOf(task);
-  return windows ? 1 : canBeInline ? textsPerBatch : blockSize;
+  const gpuBlock = engineClass?.device === 'GPU' ? blockSizeOf(withGpuBlocks(graph)) : 0;
+  return windows ? 1 : Math.max(canBeInline ? textsPerBatch : blockSize, gpuBlock);
 }
 
 /** Yields the predictions in sample order. */
@@ -58,7 +59,7 @@ export async function* predictSamples(
   onProgress: (done: number, total: number) => void = () => undefined,
 ): AsyncGenerator<SamplePrediction> {
   const { predictions: rule } = objectiveOf(result.task);
-  for await (const found of computeOutputs(samples, inference, onProgress, inputsPerRequest(result))) {
+  for await (const found of computeOutputs(samples, inference, onProgress, inputsPerRequest(result, inference))) {
     const { sample, reason, cut, undecoded } = found;
     const { name, windows } = sample;
     const timeline = found.timeline && timelineOf(found.timeline, result);

@@ -29,7 +29,7 @@ import { prefixKey } from '@thaw/training/cache/prefix-key.ts';
 import { type Semaphore, semaphore } from '@thaw/training/data/semaphore.ts';
 import type { Embedded, EmbeddingModel, SampleInput } from './messages.ts';
 import { withContent } from './read-sample-input.ts';
-import { openSizedModels, type SizedModels } from './sized-models.ts';
+import { openSizedModels, type SizedModels, withDeviceBlocks } from './sized-models.ts';
 
 export interface EmbeddingRunner {
   readonly engineClass: EngineClass;
@@ -61,7 +61,8 @@ interface Found {
 }
 
 /** Opens a model that ends at the embedding layer, once per process. Throws SetupMissing or EngineUnavailable. */
-export async function openEmbedder(model: EmbeddingModel, openEngine = createEngine): Promise<EmbeddingRunner> {
+export async function openEmbedder(given: EmbeddingModel, openEngine = createEngine): Promise<EmbeddingRunner> {
+  const model = withDeviceBlocks(given);
   const { graph, weights, embedding, cacheDirectory } = model;
   const modality = modalityOf(model.task);
   const engine = await openEngine({

@@ -29,7 +29,7 @@ import type {
 } from './messages.ts';
 import { type DecodedView, decodeViews, readViews, withContent } from './read-sample-input.ts';
 import { durationRatioMax, predictRecording, windowSecondsOf, windowsOf } from './recordings.ts';
-import { openSizedModels, type SizedModel, type SizedModels } from './sized-models.ts';
+import { openSizedModels, type SizedModel, type SizedModels, withDeviceBlocks } from './sized-models.ts';
 
 /**
  * Candidate batch sizes for low-latency mode, largest first. Each needs its own program, which costs seconds to compile
@@ -79,7 +79,8 @@ interface WindowOptions extends Pick<LongSamples, 'notify'> {
 }
 
 /** Opens a model, once in a process. Throws SetupMissing or EngineUnavailable. */
-export async function openModel({ weights, ...model }: InferenceModel): Promise<ModelRunner> {
+export async function openModel({ weights, ...given }: InferenceModel): Promise<ModelRunner> {
+  const model = withDeviceBlocks(given);
   const { graph, preprocessing: settings, temperature, testViews, task, threads = 1, gpus = 0, isBrief } = model;
   const engine = await createEngine({ kind: model.engine, threads, gpus, isBrief, compileMode: model.compileMode });
   const loaded = engine.loadModel(graph, weights, modalityOf(task).toInput(settings));
@@ -246,7 +247,7 @@ function meanPrediction(viewPredictions: readonly Prediction[], temperature: num
 
 /** Computes the model's outputs for a block, padding it if necessary. The first call takes seconds longer. */
 function compute(
-  { program }: SizedModel,
+  { program, model }: SizedModel,
   block: readonly FullLengthRow[],
   { rowBytes, rows }: BatchShape,
 ): Float32Array[] {
@@ -254,8 +255,13 @@ function compute(
   for (const [row, { bytes }] of block.entries())
     input.fill(0xff, row * rowBytes + bytes.length, (row + 1) * rowBytes).set(bytes, row * rowBytes);
   const features = program(rows).features(input);
+  if (model.device) {
+    const outputs = program(rows).outputs(features);
+    const width = outputs.length / rows;
+    return block.map((_, row) => outputs.slice(row * width, (row + 1) * width));
+  }
   const size = features.length / rows;
-  // In a batch, the output layer's rounding depends on a sample's position, so it computes one sample at a time.
+  // On a CPU, only the output layer's rounding depends on a sample's position, so it computes one sample at a time.
   // An empty block warms the model up, including that layer.
   const length = Math.max(1, block.length);
   return Array.from({ length }, (_, row) => program(1).outputs(features.subarray(row * size, (row + 1) * size)));

@@ -35,7 +35,7 @@ import { type ModelRunner, openModel } from './model-runner.ts';
 import { runRangeTest } from './range-test.ts';
 import { withContent } from './read-sample-input.ts';
 import { asReceived } from './sent-weights.ts';
-import { openSizedModels } from './sized-models.ts';
+import { openSizedModels, withDeviceBlocks } from './sized-models.ts';
 import { tryBlocks } from './try-blocks.ts';
 
 export interface Parent {
@@ -217,7 +217,8 @@ export function loadedWeights(map = mappedWeights): LoadedWeights {
  * One trial of the compilation check before inference: the backbone on a block of the user's samples. An unreadable
  * sample leaves its row blank. Throws EngineUnavailable if repeated runs differ.
  */
-async function tryBackbone(given: BareModel, samples: readonly SampleInput[]): Promise<Trial> {
+async function tryBackbone(bare: BareModel, samples: readonly SampleInput[]): Promise<Trial> {
+  const given = withDeviceBlocks(bare);
   const { graph, weights, task, preprocessing, gpus = 0, compileMode } = given;
   const engine = await createEngine({ kind: given.engine, threads: 1, gpus, compileMode });
   const models = await openSizedModels(

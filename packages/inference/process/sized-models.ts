@@ -3,7 +3,7 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { EngineModel, StageProgram } from '@thaw/engine/engine.ts';
-import { blockSizeOf } from '@thaw/graph/block-size.ts';
+import { blockSizeOf, withGpuBlocks } from '@thaw/graph/block-size.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { inputShapeOf } from '@thaw/graph/grid.ts';
 import type { FullLengthRow, RowReader, Sample } from '@thaw/tasks/modalities/modality.ts';
@@ -40,6 +40,11 @@ export interface SizedModels {
 const largeTokensMax = 4096;
 
 type Described = Pick<InferenceModel, 'graph' | 'task' | 'loss' | 'preprocessing'>;
+
+/** Gives a model the block size of the device that runs it. */
+export function withDeviceBlocks<Model extends Pick<InferenceModel, 'graph' | 'gpus'>>(model: Model): Model {
+  return model.gpus ? { ...model, graph: withGpuBlocks(model.graph) } : model;
+}
 
 export async function openSizedModels(loaded: EngineModel, model: Described): Promise<SizedModels> {
   const { graph, task, preprocessing: settings } = model;

@@ -1,7 +1,7 @@
 // Decides where a trainer reads the job's samples. Splits whose files are on this machine are read locally. Other
 // splits are downloaded by the comms thread.
 
-import { downloadBudget, fileSizes } from '@thaw/common/data/download-budget.ts';
+import { bytesOnDisk, downloadBudget, fileSizes } from '@thaw/common/data/download-budget.ts';
 import { type SampleColumns, type SetName, setNames } from '@thaw/common/data/manifest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { sampleBytesMax, sampleFile } from '@thaw/common/data/sample-file.ts';
@@ -34,6 +34,8 @@ export interface OpenedSamples {
 
 /** Fraction of the disk budget for samples. The rest is for features, which save more time than a download does. */
 const diskShare = 0.25;
+/** The fraction in a job whose epochs read the original videos, which take the place of compact copies. */
+const originalsShare = 0.5;
 
 export async function openSamples(options: OpenSamplesOptions): Promise<OpenedSamples> {
   const { context, servedRoot, cacheDirectory, link, log } = options;
@@ -43,8 +45,14 @@ export async function openSamples(options: OpenSamplesOptions): Promise<OpenedSa
   log.info({ folder: dataRoot, sets }, 'samples that are not on this machine come from the coordinator');
   const sizes = fileSizes(manifest, sets);
   const totalBytes = sizes.reduce((sum, bytes) => sum + bytes, 0);
-  // A small part of a large dataset would hardly ever be read again.
-  const cacheBytes = totalBytes <= diskBudget(options) * diskShare ? totalBytes : 0;
+  // Unless every epoch reads the files, a small part of a large dataset would hardly ever be read again.
+  const wholeBytes = totalBytes <= diskBudget(options) * diskShare ? totalBytes : 0;
+  const cacheBytes = job.stages.some(({ readsOriginals }) => readsOriginals)
+    ? Math.min(
+        sizes.reduce((sum, bytes) => sum + bytesOnDisk(bytes), 0),
+        Math.floor(diskBudget(options) * originalsShare),
+      )
+    : wholeBytes;
   await link.openDownloads({
     manifest: writeManifest(manifest),
     sets,

@@ -3,7 +3,7 @@
 // computed once per sample.
 
 import type { EngineModel, StageProgram } from '@thaw/engine/engine.ts';
-import { blockSize } from '@thaw/graph/block-size.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import type { Graph } from '@thaw/graph/graph.ts';
 import { previousTaskLoss, previousTaskSuffix } from '@thaw/graph/previous-task.ts';
 import type { ResolvedStage } from '@thaw/schedule/resolved-stage.ts';
@@ -33,7 +33,7 @@ export function openPreviousTask(
   return model.onGraph(graph).stageProgram({
     trainable: previousTaskSuffix(graph, context.graph, changing),
     seed: context.job.train.seed,
-    blockSize,
+    blockSize: blockSizeOf(context.graph),
     microBatch: stage.microBatch,
     task: 'imageClassification',
     loss: previousTaskLoss(graph),

@@ -66,6 +66,7 @@ function adapting(values: Values, { views = 1, check = (_revision: number): void
     context: {
       job: { task: 'imageClassification', train: { seed: 3 }, data: { views, augment: [] } },
       manifest: { sets: { train: { ids: all.map((_, i) => `sample ${i}`) } } },
+      graph: { layers: [] },
       source: new Map([
         ['bn/moving_mean', one(0)],
         ['bn/moving_variance', one(1)],

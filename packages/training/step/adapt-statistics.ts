@@ -7,7 +7,7 @@ import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { sumVectors } from '@thaw/common/wire/frames/announcement.ts';
 import type { EngineModel, MomentsProgram } from '@thaw/engine/engine.ts';
-import { blockSize } from '@thaw/graph/block-size.ts';
+import { blockSizeOf } from '@thaw/graph/block-size.ts';
 import { followingMax } from '../cache/input-level.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { ShardContribution } from '../collective/collective.ts';
@@ -29,7 +29,7 @@ export async function adaptStatistics(work: AdaptWork): Promise<Float64Array> {
   const { directive, collective, link, model, runtime, context } = work;
   const { adapted } = runtime.statistics;
   const rule = adaptRule(context, adapted);
-  const program = model.momentsProgram({ statistics: adapted, blockSize });
+  const program = model.momentsProgram({ statistics: adapted, blockSize: blockSizeOf(context.graph) });
   const shards = ownedShards(work);
   const step = directive.firstStep - 1;
   const blocks = shards.map((shard) => shardBlocks(work, shard));
@@ -61,9 +61,12 @@ export async function adaptStatistics(work: AdaptWork): Promise<Float64Array> {
  * Centers the shards' sums on the source model's statistics. These are the same on every member, even one whose earlier
  * pass was interrupted.
  */
-function adaptRule({ source, manifest, job, shards }: JobContext, layout: StatisticsRule['layout']): StatisticsRule {
+function adaptRule(
+  { source, manifest, job, graph, shards }: JobContext,
+  layout: StatisticsRule['layout'],
+): StatisticsRule {
   const { views } = job.data;
-  const blocks = shards.reduce((sum, { length }) => sum + Math.ceil((length * views) / blockSize), 0);
+  const blocks = shards.reduce((sum, { length }) => sum + Math.ceil((length * views) / blockSizeOf(graph)), 0);
   return {
     layout,
     reference: source,
@@ -81,19 +84,19 @@ function shardBlocks({ context, directive }: AdaptWork, shard: number): SampleRe
   const order = epochOrder({ seed: job.train.seed, epoch: directive.epoch, shard, rows: shards[shard] as Uint32Array });
   const refsOf = trainRefs(context);
   const refs = Array.from({ length: job.data.views }, (_, view) => refsOf(order, view)).flat();
-  const count = Math.ceil(refs.length / blockSize);
+  const count = Math.ceil(refs.length / blockSizeOf(context.graph));
   const start = (block: number): number => Math.floor((block * refs.length) / count);
   return Array.from({ length: count }, (_, block) => refs.slice(start(block), start(block + 1)));
 }
 
 async function measureShard(
-  { link, revision, runtime }: AdaptWork,
+  { link, revision, runtime, context }: AdaptWork,
   { program, rule, blocks }: { program: MomentsProgram; rule: StatisticsRule; blocks: readonly SampleRef[][] },
 ): Promise<{ count: number; statistics: BigInt64Array }> {
   let statistics: BigInt64Array = new BigInt64Array(runtime.statistics.adapted.length);
   let count = 0;
   for (const [i, refs] of blocks.entries()) {
-    const following = blocks.slice(i + 1, i + 1 + followingMax / blockSize).flat();
+    const following = blocks.slice(i + 1, i + 1 + followingMax / blockSizeOf(context.graph)).flat();
     const { input, present } = await link.interruptible(runtime.loadBlock(refs, following));
     link.check(revision);
     const samples = present.filter(Boolean).length;

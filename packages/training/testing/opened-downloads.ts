@@ -34,8 +34,9 @@ export async function openedDownloads(host: DownloadingHost) {
     diskBytes = 0,
     scratchBytes,
   } = host;
+  const stages: JobContext['job']['stages'] = [];
   const log = { info() {}, warn: assert.fail } as never;
-  const job = { task, data: { source: 'file:data' }, trainers: { cache: { diskBytes } } } as JobContext['job'];
+  const job = { task, data: { source: 'file:data' }, stages, trainers: { cache: { diskBytes } } } as JobContext['job'];
   let downloads: SampleDownloads | undefined;
   const opened = await openSamples({
     context: { job, manifest, dataRoot: folder },

@@ -13,6 +13,7 @@ import { csvText } from '@thaw/common/text/csv-text.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
 import { withoutAdapters } from '@thaw/graph/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/graph/adapters/merge-adapters.ts';
+import { withDefaultBlocks } from '@thaw/graph/block-size.ts';
 import { withoutPackedAttention } from '@thaw/graph/packed-attention.ts';
 import { stageGraph } from '@thaw/graph/stages/stage-parts.ts';
 import { foldStandardization, withoutStandardization } from '@thaw/graph/standardization.ts';
@@ -141,7 +142,7 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
   const baseReport = { ...measured, ...(concerns.length > 0 && { concerns }) };
   const advice = adviceFor(prepared.job, { ...baseReport, classes: prepared.manifest.classes }, prepared.hasPreset);
   const report = { ...baseReport, ...datasetFields(prepared), ...(advice && { advice }) };
-  const plain = withoutPackedAttention(withoutAdapters(withoutStandardization(prepared.graph)));
+  const plain = withoutPackedAttention(withoutAdapters(withoutStandardization(withDefaultBlocks(prepared.graph))));
   const { job, manifest, tokenizer, transformersConfig } = prepared;
   const model: ExportableModel = {
     graph: plain,
