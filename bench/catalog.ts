@@ -167,6 +167,19 @@ export const catalog: Readonly<Record<string, Readonly<Record<string, Entry>>>> 
       accumulates: true,
       load: async () => (await import('./compile/gpu-step.ts')).benchGpuStep,
     },
+    'gpu-job': {
+      summary: 'Default jobs on a GPU: time, busy share and bottleneck',
+      note: 'Results accumulate.',
+      options: {
+        cases: 'spacejam (or spacejam-replayed,resnet50,vit,distilbert)',
+        datasets: 'FOLDER (default for images and texts: synthetic ones)',
+        images: '27000 (synthetic samples)',
+        seconds: '3600 (stops a longer job)',
+        folder: 'keeps the output',
+      },
+      accumulates: true,
+      load: async () => (await import('./gpus/gpu-job.ts')).benchGpuJob,
+    },
     'compiled-hosts': {
       summary: 'The compiled LoRA stage on several simulated hosts vs. one',
       note: 'Needs root.',

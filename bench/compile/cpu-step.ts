@@ -1,9 +1,10 @@
 // The CPU time of the default LoRA step of V-JEPA 2 on one core, against transformers with PEFT. PEFT computes a
-// batch of 16 clips at once. Thaw computes it in micro-batches of two. Neither side includes decoding or the optimizer.
+// batch of 16 clips at once. Thaw computes it in its default micro-batches. Neither side includes decoding or the optimizer.
 
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { cpuCall } from '@thaw/plan/call-size.ts';
 import { largeVideoWorkload } from '../../test/gpu/full-size.ts';
 import { writeWorkload } from '../../test/gpu/workloads.ts';
 import { peftPython } from '../../test/support/torch.ts';
@@ -49,8 +50,9 @@ export async function benchCpuStep(options: BenchmarkOptions, print: Print): Pro
 function measureThaw({ blocks, pixels }: Size, trainers: object): Promise<number> {
   const model = { cut: `block_${blocks - 1}_add2`, input: { size: pixels, frames: 8, segments: 1 }, head: undefined };
   const workload = largeVideoWorkload({ ...model, pooling: 'mean' });
+  const train = { ...workload.train, microBatch: Math.max(2, cpuCall.tokens / (4 * (pixels / 16) ** 2)) };
   return inFolder(async (folder) => {
-    await writeWorkload(folder, { ...workload, trainers: { gpus: 0, ...trainers } });
+    await writeWorkload(folder, { ...workload, train, trainers: { gpus: 0, ...trainers } });
     const args = ['--import', 'tsx', path.join(import.meta.dirname, './cpu-step-member.ts'), folder];
     return lastJsonLine((await promisify(execFile)(process.execPath, args)).stdout);
   });

@@ -35,6 +35,8 @@ head.dispose();
 
 const stage = prepared.stages.at(-1) as PreparedStage;
 const { program, batch } = open(stage);
+// The first call compiles the step's parts, and decides what a batch uploads.
+program.gradients(batch);
 const uploaded = await program.uploadBatch(batch);
 const step = await measure(stage.stage.microBatch, async () => {
   for (let queued = 1; queued < batches; queued++) uploaded.gradients().dispose();

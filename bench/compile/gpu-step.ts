@@ -1,4 +1,4 @@
-// The wall time of the main job's LoRA step and frozen pass on this machine's GPU. Both sides queue micro-batches of two
+// The wall time of the main job's LoRA step and frozen pass on this machine's GPU. Both sides queue micro-batches of four
 // clips that are already on the GPU, and wait only for the last one. Neither side includes the optimizer. Only Thaw's frozen
 // pass includes the copies to and from the GPU.
 

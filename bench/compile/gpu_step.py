@@ -10,7 +10,7 @@ import torch
 import transformers
 from transformers.models.vjepa2 import modeling_vjepa2 as vjepa2
 
-CLIPS, SEGMENTS, PASSES, BATCHES = 2, 3, 7, 8
+CLIPS, SEGMENTS, PASSES, BATCHES = 4, 3, 7, 8
 TARGETS = r"embeddings\.patch_embeddings\.proj|layer\.\d+\.(attention\.(query|key|value|proj)|mlp\.fc[12])"
 
 

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
+import { withGpuBlocks } from '@thaw/graph/block-size.ts';
 import type { CompileMode } from '@thaw/job/compilation.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
@@ -15,7 +16,7 @@ import { cacheDirectory } from '../../packages/setup/locations.mjs';
 
 export async function prepareFolder(folder: string, set: readonly string[] = []): Promise<PreparedJob> {
   const jobText = await readFile(path.join(folder, 'job.yaml'), 'utf8');
-  return prepareJob({
+  const prepared = await prepareJob({
     jobText,
     set,
     fileName: 'job.yaml',
@@ -23,6 +24,8 @@ export async function prepareFolder(folder: string, set: readonly string[] = [])
     cacheDirectory: cacheDirectory(process.env),
     hub: hubEnvironment(process.env),
   });
+  // The workloads have few samples, and stand for large datasets.
+  return prepared.job.trainers.gpus > 0 ? { ...prepared, graph: withGpuBlocks(prepared.graph) } : prepared;
 }
 
 export async function openStages(prepared: PreparedJob, mode: CompileMode) {

@@ -69,7 +69,8 @@ export function benchRoofline({ networks, methods }: BenchmarkOptions, print: Pr
 }
 
 async function measureThaw(cwd: string, mode: CompileMode): Promise<Measured> {
-  const gpu = await nullGpu(cwd, { NULL_GPU_TIMING: '1', NULL_GPU_MULTIPROCESSORS: '65535', NODE_OPTIONS: '' });
+  const timing = { NULL_GPU_TIMING: '1', NULL_GPU_LAUNCH_US: '0', NULL_GPU_KERNEL_US: '0' };
+  const gpu = await nullGpu(cwd, { ...timing, NULL_GPU_MULTIPROCESSORS: '65535', NODE_OPTIONS: '' });
   const args = ['--import', 'tsx', path.join(import.meta.dirname, './roofline-member.ts'), cwd, mode];
   const { stdout } = await promisify(execFile)(process.execPath, args, { env: { ...process.env, ...gpu.env } });
   return lastJsonLine(stdout);

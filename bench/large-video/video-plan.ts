@@ -1,4 +1,4 @@
-// Plans the video guide's job for 250,000 videos in a simulated bucket, on 1, 8 and 32 A100s with eight cores each. Nothing is trained.
+// Plans the video guide's job for 250,000 videos in a simulated bucket, on 1, 8 and 32 A100s and H200s with eight cores each. Nothing is trained.
 // The decoding times are those that the `copies` benchmark has measured on real 720p videos.
 
 import assert from 'node:assert/strict';
@@ -7,6 +7,7 @@ import { type GpuJobTime, gpuJobTime } from '@thaw/plan/gpu-job-time.ts';
 import { sampleWork } from '@thaw/plan/gpu-pass-time.ts';
 import { defaultHardware } from '@thaw/plan/gpu-step-time.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
+import { gpuProfiles } from '@thaw/schedule/cost-constants.ts';
 import { cacheDirectory } from '../../packages/setup/locations.mjs';
 import { inFolder } from '../harness/benchmark.ts';
 import { readResults } from '../harness/result-file.ts';
@@ -14,6 +15,7 @@ import type { CopiesResult } from '../video/copies.ts';
 import { withBucket } from './scenarios.ts';
 
 export interface VideoPlanResult extends GpuJobTime {
+  readonly gpu: string;
   readonly gpus: number;
   readonly clips: number;
   /** The bytes of the compact copies. */
@@ -39,16 +41,20 @@ export async function benchVideoPlan(): Promise<VideoPlanResult[]> {
       }),
     ),
   );
-  const prepared = {
-    ...indexed,
-    decodeSeconds: originals.passSeconds,
-    copySeconds: { making: copies.passSeconds - copies.epochSeconds, reading: copies.epochSeconds },
-  };
-  const work = sampleWork(prepared, hardware);
-  return [1, 8, 32].map((gpus) => ({
-    gpus,
-    clips: dataset.clips,
-    storedBytes: work.copying.storedBytes,
-    ...gpuJobTime(prepared, { ...hardware, gpus, placement: 'nodes', work }),
-  }));
+  return Object.entries(gpuProfiles).flatMap(([model, gpuProfile]) => {
+    const prepared = {
+      ...indexed,
+      gpuProfile,
+      decodeSeconds: originals.passSeconds,
+      copySeconds: { making: copies.passSeconds - copies.epochSeconds, reading: copies.epochSeconds },
+    };
+    const work = sampleWork(prepared, hardware);
+    return [1, 8, 32].map((gpus) => ({
+      gpu: model.toUpperCase(),
+      gpus,
+      clips: dataset.clips,
+      storedBytes: work.copying.storedBytes,
+      ...gpuJobTime(prepared, { ...hardware, gpu: gpuProfile, gpus, placement: 'nodes', work }),
+    }));
+  });
 }

@@ -4,6 +4,7 @@
 import type { LinkResult } from '../../../bench/allreduce/allreduce-links.ts';
 import type { CpuStepResult } from '../../../bench/compile/cpu-step.ts';
 import type { GpuStepResult } from '../../../bench/compile/gpu-step.ts';
+import type { GpuJobResult, GpuStage } from '../../../bench/gpus/gpu-job.ts';
 import { meanOf } from '../../../bench/harness/statistics.ts';
 import type { VideoInferenceResult } from '../../../bench/inference/video-inference.ts';
 import type { FullSizeResult } from '../../../bench/large-video/full-size/full-size.ts';
@@ -17,7 +18,7 @@ import type { CopyAccuracyResult } from '../../../bench/video/copy-accuracy.ts';
 import type { HeadSearchResult } from '../../../bench/video/head-search.ts';
 import type { TinyCopiesResult } from '../../../bench/video/tiny-copies.ts';
 import { type Row, tableOf } from '../markdown-table.ts';
-import { found, rowsByGroup, twoDecimals } from './cells.ts';
+import { found, percent, rowsByGroup, seconds, twoDecimals } from './cells.ts';
 import { largeVideoTable, videoPlanTable } from './large-video-table.ts';
 import { localStepsTable, multiGpuTable } from './local-steps-tables.ts';
 import { monitoringTable } from './monitoring-table.ts';
@@ -121,6 +122,19 @@ const tables: Readonly<Record<string, (results: readonly never[]) => string>> = 
       ...[one.step, one.stepCpu, one.frozen].map((time) => time.toFixed(1)),
       one.libraries,
     ],
+  ),
+  'gpu-job': each<GpuJobResult>(
+    ['job', 'GPU', 'whole job', 'unfreezing starts', 'its last epoch', 'busy in extraction', 'busy in unfreezing'],
+    ({ job, gpu, seconds: whole, stages, phases }) => {
+      const last = stages.at(-1) as GpuStage;
+      const busy = ['Extracting', `Training ${last.name}`].map((name) => found(phases, ({ phase }) => phase === name));
+      return [
+        `\`${job}\``,
+        gpu,
+        ...[whole, last.startSeconds, last.epochSeconds.at(-1) as number].map(seconds),
+        ...busy.map(({ gpuBusy, bottleneck }) => `${percent(gpuBusy)} (${bottleneck})`),
+      ];
+    },
   ),
   'large-video': largeVideoTable,
   'video-plan': videoPlanTable,

@@ -28,15 +28,17 @@ function gainRow(results: readonly QualityResult[]): Row {
 }
 
 function costRows(plans: readonly VideoPlanResult[]): Row[] {
-  const on = (count: number) => found(plans, ({ gpus }) => gpus === count);
+  const on = (count: number, model: string) => found(plans, ({ gpu, gpus }) => gpus === count && gpu === model);
   const cost = ({ seconds, gpuHours }: VideoPlanResult) => `${duration(seconds)} and ${gpuHours.toFixed(1)} GPU hours`;
-  const { clips, preprocessing } = on(1);
+  const costs = (count: number): string =>
+    `${cost(on(count, 'A100'))} with A100s, or ${cost(on(count, 'H200'))} with H200s`;
+  const { clips, preprocessing } = on(1, 'A100');
   return [
     [
-      `What do ${grouped(clips)} videos cost on one A100?`,
-      `An [estimated](docs/videos-on-gpus.md#3-plan-the-job) ${cost(on(1))}, plus ${grouped(preprocessing?.coreHours ?? 0)} CPU core hours for decoding.`,
+      `What do ${grouped(clips)} videos cost on one GPU?`,
+      `An [estimated](docs/videos-on-gpus.md#3-plan-the-job) ${costs(1)}, plus ${grouped(preprocessing?.coreHours ?? 0)} CPU core hours for decoding.`,
     ],
-    ['On 32 A100s?', `An estimated ${cost(on(32))}, plus the same decoding.`],
+    ['On 32 GPUs?', `An estimated ${costs(32)}, plus the same decoding.`],
   ];
 }
 

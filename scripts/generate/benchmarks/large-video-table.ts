@@ -33,12 +33,7 @@ export function videoPlanTable(results: readonly VideoPlanResult[]): string {
     `${gigabytes(stage.input.fetchedBytes)} per epoch`,
   ]);
   return tableOf(
-    [
-      'Part',
-      ...results.map(({ gpus }) => (gpus === 1 ? '1 GPU' : `${gpus} GPUs`)),
-      'Bottleneck on one GPU',
-      'Its workspace traffic',
-    ],
+    ['Part', ...results.map(({ gpu, gpus }) => `${gpus} × ${gpu}`), 'Bottleneck on one A100', 'Its workspace traffic'],
     [
       [
         `Preprocessing, without a GPU: ${Math.round(preprocessing?.coreHours ?? 0)} core hours on ${preprocessing?.pods} pods`,
