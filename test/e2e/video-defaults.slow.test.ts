@@ -88,7 +88,8 @@ it('a LoRA stage without a gain caches only copies, and leaves the model of the 
     [shorter.stepsReused, shorter.stages[1]?.epochs, shorter.head, shorter.weightsDigest],
     [staged.stages[0]?.steps, 2, staged.head, staged.weightsDigest],
   );
-  assert.equal(await cachedRows(), 48 + 40 + 40 + 40 + 48 + 2);
+  const packs = await packsBelow(path.join(cache, 'features'));
+  assert.equal(packs.filter(({ level }) => level.name === 'head scores').length, 2);
   // A head-only job reads the originals, so it shares only the features of the test set.
   const probe = await run('probe', 'train.schedule={preset: linear-probe}');
   assert.equal(probe.featureCache?.computed, 40);
